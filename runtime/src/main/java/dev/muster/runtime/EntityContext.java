@@ -3,11 +3,18 @@ package dev.muster.runtime;
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.Replicated;
 import dev.muster.crdt.ReplicatedData;
+import dev.muster.runtime.kit.SimulatedReach;
 import dev.muster.runtime.kit.SimulatedReplication;
+import dev.muster.runtime.kit.StubbedReads;
 import dev.muster.runtime.node.NodeData;
+import dev.muster.runtime.node.Reach;
+import dev.muster.runtime.view.StubbedViews;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Feed;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.Update;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.pipe.OwnedResources;
@@ -15,15 +22,19 @@ import dev.muster.sharding.core.pipe.SelfPassivation;
 import dev.muster.sharding.foundation.subscription.FollowedSource;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Gives an entity its node's replicated data, and subscriptions and resources that end with its instance.
+ * Gives an entity or a workflow what its node reaches: replicated data, other entities' events, views and ids. It also
+ * holds the subscriptions and resources that end with the entity's instance.
  *
  * <pre>{@code
  * public final class Room extends Entity<Room> {
@@ -36,7 +47,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * }</pre>
  *
  * <p>Call its methods from the entity's handlers and from {@code onActivate}. They throw {@link IllegalStateException}
- * in the constructor, and all but {@link #replicated} do so on another thread.
+ * in the constructor. Only {@link #replicated}, {@link #eventsOf}, {@link #view} and {@link #ids} also work on another
+ * thread, such as that of {@code pipeBlocking} or of a workflow's {@code callBlocking}.
  *
  * @param <E> the entity class
  */
@@ -54,8 +66,34 @@ public final class EntityContext<E extends Entity<E>> {
 
     /** Returns the replicated data that the entity of a kit uses. It outlasts the kit's restarts. */
     public static ReplicatedData replicatedIn(EntityKit<?> kit) {
-        return SimulatedReplication.dataOf(
-                (SimulatedNode) EntityTypeAccess.get().hostOf(kit));
+        return SimulatedReplication.dataOf(nodeOf(kit));
+    }
+
+    /**
+     * Appends an event to those that the entity of a kit gets from {@link #eventsOf}. Like the other
+     * given data, it outlasts the kit's restarts, and reaches a subscription during the next call of the kit.
+     */
+    public static <T extends EventSourcedEntity<T, S, V>, S, V> void givenEvent(
+            EntityKit<?> kit, Class<T> type, String id, V event) {
+        StubbedReads.of(nodeOf(kit)).addEvent(type, id, Objects.requireNonNull(event, "event"));
+    }
+
+    /**
+     * Sets the row that the entity of a kit finds in a {@link #view} for an entity id. Views start empty.
+     *
+     * @param row null removes the row
+     */
+    public static <R> void givenRow(EntityKit<?> kit, View<R> view, String id, @Nullable R row) {
+        StubbedViews.of(nodeOf(kit)).setRow(view.definition(), id, row);
+    }
+
+    /** Sets the {@link #ids} that the entity of a kit finds for a type. By default there are none. */
+    public static void givenIds(EntityKit<?> kit, Class<? extends Entity<?>> type, Collection<String> ids) {
+        StubbedReads.of(nodeOf(kit)).setIds(type, ids);
+    }
+
+    private static SimulatedNode nodeOf(EntityKit<?> kit) {
+        return (SimulatedNode) EntityTypeAccess.get().hostOf(kit);
     }
 
     /**
@@ -65,9 +103,44 @@ public final class EntityContext<E extends Entity<E>> {
      * the entity's own write has committed, do it in {@link dev.muster.sharding.Persisted#thenRun}.
      */
     public ReplicatedData replicated() {
-        Object host = behavior.hostFor("replicated()");
+        return reach("replicated()").replicated();
+    }
+
+    /**
+     * Returns the live events of an entity, as {@link Node#eventsOf(Class, String)} does. Pass the feed to
+     * {@link #follow(String, Flow.Publisher, Function) follow}. To miss none while this entity is inactive, store the
+     * position of each update, and follow the feed {@linkplain Feed#after(long) after it}.
+     *
+     * @throws IllegalArgumentException if the type is not registered with this node, or the id is invalid
+     */
+    public <T extends EventSourcedEntity<T, S, V>, S, V> Feed<V> eventsOf(Class<T> type, String id) {
+        return reach("eventsOf(...)").eventsOf(type, id);
+    }
+
+    /**
+     * Returns the query of all rows of a view, as {@link Node#view} does. Pass the stage of a page to {@code pipe} or to a
+     * workflow's {@code call}, and a watch to {@link #follow(String, Flow.Publisher, Function) follow}.
+     *
+     * @throws IllegalArgumentException if the node was started without that view
+     */
+    public <R> ViewQuery<R> view(View<R> view) {
+        return reach("view(...)").query(view.definition());
+    }
+
+    /**
+     * Returns the ids of the stored entities of a type, as {@link Node#ids} does. Reading them blocks, so do that in
+     * {@code pipeBlocking} or in a workflow's {@code callBlocking}.
+     *
+     * @throws IllegalArgumentException if the type is not registered with this node or stores nothing
+     */
+    public EntityIds ids(Class<? extends Entity<?>> type) {
+        return new EntityIds(reach("ids(...)").idsOf(type), Optional.empty());
+    }
+
+    private Reach reach(String method) {
+        Object host = behavior.hostFor(method);
         return host instanceof SimulatedNode simulated
-                ? SimulatedReplication.dataOf(simulated)
+                ? SimulatedReach.of(simulated)
                 : NodeData.of((ActorSystem<?>) Objects.requireNonNull(host)).get();
     }
 
@@ -83,9 +156,11 @@ public final class EntityContext<E extends Entity<E>> {
      * @param request converts an element to a request; it runs on the entity's thread
      */
     public <T> void follow(String key, Flow.Publisher<T> source, Function<? super T, ? extends Request<E, ?>> request) {
-        follow(key, source, request, failure -> {
-            throw failure instanceof RuntimeException unchecked ? unchecked : new CompletionException(failure);
-        });
+        follow(key, source, request, EntityContext::rethrow);
+    }
+
+    private static <E extends Entity<E>> Request<E, ?> rethrow(Throwable failure) {
+        throw failure instanceof RuntimeException unchecked ? unchecked : new CompletionException(failure);
     }
 
     /**
@@ -102,7 +177,13 @@ public final class EntityContext<E extends Entity<E>> {
                 new FollowedSource<>(
                         Objects.requireNonNull(source, "source"),
                         Objects.requireNonNull(request, "request"),
-                        Objects.requireNonNull(onFailure, "onFailure")));
+                        Objects.requireNonNull(onFailure, "onFailure"),
+                        EntityContext::isBaseline));
+    }
+
+    /** The first element of a subscription describes the present, unless it is an event, a message or a session. */
+    private static boolean isBaseline(Object first) {
+        return first instanceof Presence.Diff diff ? diff.isEmpty() : !(first instanceof Update.Item<?>);
     }
 
     /**

@@ -1,10 +1,7 @@
 package dev.muster.runtime;
 
 import dev.muster.persistence.reading.StoreReader;
-import dev.muster.runtime.feature.NodeServices;
-import dev.muster.runtime.store.NodeStore;
-import dev.muster.runtime.store.StoreReaders;
-import dev.muster.sharding.bridge.StoredEntityInspectors;
+import dev.muster.runtime.node.Reach;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -17,7 +14,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * The ids of the stored entities of one type, across the cluster. Obtain it from {@link Node#ids}.
+ * The ids of the stored entities of one type, across the cluster. Obtain it from {@link Node#ids} or {@link EntityContext#ids}.
  *
  * <pre>{@code
  * for (String id : node.ids(Cart.class)) {
@@ -40,9 +37,7 @@ import java.util.stream.StreamSupport;
  * class is immutable and holds no resources.
  */
 public final class EntityIds implements Iterable<String> {
-    private final NodeServices node;
-    private final String typeName;
-    private final StoreReader.IdSource source;
+    private final Reach.IdReader reader;
     private final Optional<String> cursor;
 
     /**
@@ -60,20 +55,9 @@ public final class EntityIds implements Iterable<String> {
         }
     }
 
-    private EntityIds(NodeServices node, String typeName, StoreReader.IdSource source, Optional<String> cursor) {
-        this.node = node;
-        this.typeName = typeName;
-        this.source = source;
+    EntityIds(Reach.IdReader reader, Optional<String> cursor) {
+        this.reader = reader;
         this.cursor = cursor;
-    }
-
-    static EntityIds of(NodeServices node, Class<?> type) {
-        String name = node.sharding().storedName(type);
-        return new EntityIds(
-                node,
-                name,
-                StoreReaders.idSourceOf(StoredEntityInspectors.of(node.system()).forType(name)),
-                Optional.empty());
     }
 
     /**
@@ -84,7 +68,7 @@ public final class EntityIds implements Iterable<String> {
      *     throw {@link IllegalArgumentException}
      */
     public EntityIds after(String pageCursor) {
-        return new EntityIds(node, typeName, source, Optional.of(Objects.requireNonNull(pageCursor, "pageCursor")));
+        return new EntityIds(reader, Optional.of(Objects.requireNonNull(pageCursor, "pageCursor")));
     }
 
     /**
@@ -94,13 +78,7 @@ public final class EntityIds implements Iterable<String> {
      * @throws IllegalArgumentException if the limit is out of range or the cursor is invalid
      */
     public Page page(int limit) {
-        if (node.system().whenTerminated().isCompleted()) {
-            throw new IllegalStateException("Cannot list the ids of " + typeName + ", because this node has stopped");
-        }
-        try (StoreReader store = NodeStore.open(node.system()).openReader()) {
-            StoreReader.IdPage page = store.listIds(typeName, source, cursor, limit);
-            return new Page(page.ids(), page.next());
-        }
+        return reader.read(cursor, limit);
     }
 
     /** Returns an iterator that reads pages as it needs them. After a failed read, the next call tries it again. */

@@ -39,6 +39,7 @@ import dev.muster.runtime.node.BuilderAccess;
 import dev.muster.runtime.node.NodeComponents;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodeMetrics;
+import dev.muster.runtime.node.NodeReach;
 import dev.muster.runtime.schedule.Schedule;
 import dev.muster.runtime.schedule.Schedules;
 import dev.muster.runtime.schedule.Singleton;
@@ -195,7 +196,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
      * @throws IllegalArgumentException if the type is not registered with this node or stores nothing
      */
     public EntityIds ids(Class<?> type) {
-        return EntityIds.of(services, type);
+        return new EntityIds(new NodeReach(components).idsOf(type), Optional.empty());
     }
 
     /**
@@ -1021,7 +1022,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
         /**
          * Keeps one entity active for as long as a node with this declaration runs. It starts without a request, is never
          * passivated, and starts on another node when its own fails. Begin its work in {@code onActivate}. An erased
-         * singleton waits for its next request.
+         * singleton starts again from its initial state.
          *
          * @param type an entity type that this node hosts
          * @throws IllegalArgumentException if the id is not valid
@@ -1042,6 +1043,8 @@ public final class Node implements ReplicatedData, AutoCloseable {
          * whole cluster was down for one or more occurrences, the request is sent once when it is back. A release can
          * change or remove the schedule. The node needs a store, and must host at least one entity type.
          *
+         * <p>A workflow runs only once for each id, so start one with {@link #schedule(CronSchedule)}.
+         *
          * @param name the key under which the progress is stored: 1 to 100 letters, digits, '_', '.' or '-'
          * @param cron as for a recurring reminder
          * @param type an entity type that this node hosts or calls
@@ -1049,10 +1052,24 @@ public final class Node implements ReplicatedData, AutoCloseable {
          */
         public <E extends Entity<E>> Builder schedule(
                 String name, String cron, ZoneId zone, Class<E> type, String id, Request<E, ?> request) {
-            if (schedules.stream().anyMatch(other -> other.name().equals(name))) {
-                throw new IllegalArgumentException("there are two schedules with the name [" + name + "]");
+            return addSchedule(Schedule.fixed(name, cron, zone, type, id, request));
+        }
+
+        /**
+         * Like {@link #schedule(String, String, ZoneId, Class, String, Request)}, for a schedule that computes its
+         * entity id and request from each occurrence, and can do without a backlog.
+         *
+         * @throws IllegalArgumentException if the name is in use
+         */
+        public Builder schedule(CronSchedule schedule) {
+            return addSchedule(schedule.definition());
+        }
+
+        private Builder addSchedule(Schedule<?> schedule) {
+            if (schedules.stream().anyMatch(other -> other.name().equals(schedule.name()))) {
+                throw new IllegalArgumentException("there are two schedules with the name [" + schedule.name() + "]");
             }
-            schedules.add(Schedule.of(name, cron, zone, type, id, request));
+            schedules.add(schedule);
             return this;
         }
 

@@ -85,10 +85,11 @@ class ShardingLayersTest {
             runtime.consumer:       testkit.simulation
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
-            runtime.kit:            testkit.simulation
+            runtime.kit:            testkit.simulation foundation.request.SuspendedSenders
             runtime.node:           limit.RateLimitStats foundation.codec.ShardingStats
             runtime.overload:       foundation.codec.ShardingStats
             runtime.schedule:       core.delivery.Recurrence foundation.codec foundation.request testkit.simulation
+            runtime.schedule:       core.behavior.OutboxController spi.WorkflowStart
             runtime.store:          core.journal
             runtime.view:           testkit.simulation foundation.codec.ShardingStats
             runtime.web:            foundation.json.FailureProblem

@@ -8,6 +8,7 @@ import dev.muster.runtime.api.ApiDefinition;
 import dev.muster.runtime.consumer.SimulatedConsumers;
 import dev.muster.runtime.coordination.SimulatedCoordination;
 import dev.muster.runtime.node.NodeDeclarations;
+import dev.muster.runtime.schedule.ScheduleFeature;
 import dev.muster.runtime.view.SimulatedViews;
 import dev.muster.runtime.view.TableName;
 import dev.muster.runtime.view.ViewDefinition;
@@ -15,6 +16,7 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.bridge.startup.StoreChecks;
+import dev.muster.sharding.foundation.request.SuspendedSenders;
 import dev.muster.sharding.testkit.simulation.CurrentSimulation;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
@@ -33,6 +35,7 @@ public final class DeclaredApplication implements SimulatedApplication {
     private final Config config;
     private final Map<String, Set<String>> queriesByType;
     private final SimulatedConsumers consumers;
+    private final ScheduleFeature schedules;
     private final Map<ViewDefinition<?>, TableName> viewTables;
     private final Map<SimulatedNode, SimulatedCoordination> coordinationByNode = new LinkedHashMap<>();
 
@@ -54,14 +57,15 @@ public final class DeclaredApplication implements SimulatedApplication {
         }
         this.declarations = declarations;
         this.declaredTypes = new ArrayList<>(RateLimitSetup.withLimiter(declarations.entityTypes()));
-        declaredTypes.addAll(declarations.schedules().entityTypes());
+        this.schedules = new ScheduleFeature(declarations.schedules());
+        declaredTypes.addAll(schedules.entityTypes());
         this.queriesByType = ApiDefinition.findQueries(declarations.apis());
         this.consumers = new SimulatedConsumers(declarations.consumers());
         try {
             this.config = KitSettings.read(declarations.settings());
             StoreChecks.validateConfig(config, declarations.entityTypes());
             if (!declarations.schedules().isEmpty()) {
-                declarations.schedules().configure(config, declaredTypes, ProtocolTable.of(declaredTypes));
+                schedules.configure(config, declaredTypes, ProtocolTable.of(declaredTypes));
             }
             this.viewTables = declarations.views().definitions().isEmpty()
                     ? Map.of()
@@ -104,9 +108,9 @@ public final class DeclaredApplication implements SimulatedApplication {
     }
 
     /** Returns the query of a view of a node's release. */
-    public static <R> ViewQuery<R> queryOf(SimulatedNode testNode, ViewDefinition<R> view) {
-        return SimulatedViews.of(testNode.cluster())
-                .query(view, ((DeclaredApplication) testNode.application()).viewTables);
+    public static <R> ViewQuery<R> queryOf(SimulatedNode node, ViewDefinition<R> view) {
+        return SimulatedViews.of(node.cluster())
+                .query(node, view, ((DeclaredApplication) node.application()).viewTables);
     }
 
     @Override
@@ -126,7 +130,7 @@ public final class DeclaredApplication implements SimulatedApplication {
         views = SimulatedViews.of(node.cluster());
         views.onNodeStarted(node, viewTables);
         SimulatedReplication.ifUsed(node.cluster()).ifPresent(data -> data.onNodeStarted(node));
-        declarations.schedules().start(node);
+        schedules.start(node);
     }
 
     @Override
@@ -144,6 +148,11 @@ public final class DeclaredApplication implements SimulatedApplication {
             SimulatedReplication.ifUsed(cluster).ifPresent(data -> work.addAll(data.describeUnfinishedWork()));
         }
         return work;
+    }
+
+    @Override
+    public SuspendedSenders suspendedSenders() {
+        return schedules;
     }
 
     @Override

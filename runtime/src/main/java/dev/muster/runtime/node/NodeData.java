@@ -1,16 +1,15 @@
 package dev.muster.runtime.node;
 
-import dev.muster.crdt.ReplicatedData;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the entities of an actor system find its replicated data. Thread safe. */
+/** Lets the entities of an actor system reach its node. Thread safe. */
 public final class NodeData implements Extension {
     private static final PerSystemExtensionId<NodeData> ID = new PerSystemExtensionId<>(system -> new NodeData());
 
-    private volatile @Nullable ReplicatedData data;
+    private volatile @Nullable Reach data;
 
     private NodeData() {}
 
@@ -18,14 +17,14 @@ public final class NodeData implements Extension {
         return ID.get(system);
     }
 
-    public void set(ReplicatedData started) {
+    public void set(Reach started) {
         data = started;
     }
 
-    public ReplicatedData get() {
-        ReplicatedData started = data;
+    public Reach get() {
+        Reach started = data;
         if (started == null) {
-            throw new IllegalStateException("replicated() needs an entity that a Node hosts");
+            throw new IllegalStateException("EntityContext needs an entity that a Node hosts");
         }
         return started;
     }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.schedule;
 
+import dev.muster.runtime.schedule.Schedule.Job;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
@@ -10,47 +11,80 @@ import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.delivery.Recurrence;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.OutsideTarget;
+import dev.muster.sharding.spi.WorkflowStart;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores how far the schedule with its id has come, and sends the request in the same write. It has no reminder: the
  * nodes that declare the schedule call it, so a release that drops the schedule leaves no work behind.
+ *
+ * <p>The entity may be on a node that does not declare its schedule, so it never runs the application's functions. It
+ * decides which occurrence is due, and the caller comes back with the job for it.
+ *
+ * <p>While a request is unanswered, the callers return every {@link #CALL_INTERVAL}. That lets a waiting occurrence
+ * follow the answer, and shows that the schedule is still declared. Once it is not, the outbox is suspended. It is not
+ * emptied, because the node that declares the schedule may only be restarting.
  */
-@Wire("muster-schedule")
-public final class ScheduleEntity extends DurableEntity<ScheduleEntity, ScheduleEntity.Progress> {
+@Wire(ScheduleEntity.TYPE_NAME)
+public final class ScheduleEntity extends DurableEntity<ScheduleEntity, ScheduleEntity.Progress>
+        implements OutboxController {
+    static final String TYPE_NAME = "muster-schedule";
+    static final Duration CALL_INTERVAL = Duration.ofSeconds(20);
+
+    /** How long a call proves that the schedule is declared. */
+    private static final Duration CALL_VALIDITY = CALL_INTERVAL.multipliedBy(3);
+
     /** A changed schedule still sends an occurrence that was missed while the new release took over. */
     private static final Duration CHANGE_LOOKBACK = Duration.ofMinutes(1);
 
-    private final Map<String, Schedule<?>> schedules;
-    private final List<EntityType<?>> types;
+    private static final Duration MAX_ASK_TIMEOUT = Duration.ofHours(1);
+    private static final String OTHER_RELEASE = "the schedule runs on a node of another release";
+
+    private final Schedules declared;
+    private final ScheduleReports reports;
+
+    /** The unanswered requests to an entity that stores nothing. */
+    private final AtomicInteger openAsks = new AtomicInteger();
+
+    private IntSupplier unansweredCount = () -> 0;
+    private Instant declaredUntil = Instant.MIN;
 
     /** The occurrences up to {@code untilMillis} are done. The recurrence is empty until the schedule has started. */
     public record Progress(String recurrence, long untilMillis) {}
 
     /**
-     * Sends the request if it is due, and replies with the time of the next occurrence. It carries the caller's
-     * declaration, because this entity may be on a node that has none.
+     * Sends the job if it is due, and replies with the time of the next call. If an occurrence is due whose job the
+     * caller has yet to compute, the reply is the negated time of that occurrence.
+     *
+     * @param type the caller's {@link Terms}
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     public record Advance(String recurrence, String type, String id, String requestName, byte[] request)
             implements Request<ScheduleEntity, Long> {
-        static Advance of(Schedule<?> schedule, String typeName, EntityRef<?> receiver) {
-            EncodedValue encoded = protocolOf(receiver).encodeRequest(schedule.request());
+        static Advance withoutJob(Recurrence recurrence, Terms terms) {
+            return new Advance(recurrence.toStoredText(), terms.text(), "", "", new byte[0]);
+        }
+
+        static Advance of(Recurrence recurrence, Terms terms, EntityRef<?> receiver, Request<?, ?> request) {
+            EncodedValue encoded = protocolOf(receiver).encodeRequest(request);
             return new Advance(
-                    schedule.recurrence().toStoredText(),
-                    typeName,
-                    schedule.id(),
+                    recurrence.toStoredText(),
+                    terms.text(),
+                    receiver.id(),
                     encoded.name(),
                     encoded.cbor().bytes());
         }
@@ -62,40 +96,93 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
         }
     }
 
-    ScheduleEntity(Map<String, Schedule<?>> schedules, List<EntityType<?>> types) {
+    ScheduleEntity(Schedules declared, ScheduleReports reports) {
         super(new Progress("", 0));
-        this.schedules = schedules;
-        this.types = types;
+        this.declared = declared;
+        this.reports = reports;
         on(Advance.class, this::advance);
     }
 
-    private Effect<Long> advance(Advance call) {
-        Schedule<?> schedule = schedules.containsKey(id()) ? schedules.get(id()) : decode(call);
-        if (schedule == null || !schedule.recurrence().toStoredText().equals(call.recurrence())) {
-            return reject("the schedule runs on a node of another release");
-        }
-        Instant now = now();
-        Instant since = Instant.ofEpochMilli(state().untilMillis());
-        boolean isChanged = !state().recurrence().equals(call.recurrence());
-        if (isChanged) {
-            since = Collections.max(List.of(since, state().recurrence().isEmpty() ? now : now.minus(CHANGE_LOOKBACK)));
-        }
-        Instant due = schedule.recurrence().nextAfter(since);
-        if (due.isAfter(now)) {
-            return isChanged
-                    ? save(new Progress(call.recurrence(), since.toEpochMilli()))
-                            .thenReply(saved -> due.toEpochMilli())
-                    : reply(due.toEpochMilli());
-        }
-        long nextMillis = schedule.recurrence().nextAfter(now).toEpochMilli();
-        return send(schedule, save(new Progress(call.recurrence(), now.toEpochMilli())))
-                .thenReply(saved -> nextMillis);
+    @Override
+    public void attachOutbox(IntSupplier count) {
+        unansweredCount = count;
     }
 
-    /** Returns the caller's schedule, or null if this node's release lacks its entity type or request. */
-    private @Nullable Schedule<?> decode(Advance call) {
-        for (EntityType<?> type : types) {
-            if (type.name().equals(call.type())) {
+    @Override
+    public @Nullable String checkSuspension() {
+        if (declared.find(id()) != null || now().isBefore(declaredUntil)) {
+            return null;
+        }
+        reports.onSuspended(id(), unansweredCount.getAsInt());
+        return "no node declares the schedule [" + id() + "]; declare it again, or discard its requests";
+    }
+
+    private Effect<Long> advance(Advance call) {
+        Terms terms = Terms.parse(call.type());
+        Schedule<?> own = declared.find(id());
+        if (own != null && !agrees(own, call, terms)) {
+            return reject(OTHER_RELEASE);
+        }
+        Instant now = now();
+        declaredUntil = now.plus(CALL_VALIDITY);
+        reports.onDeclared(id());
+
+        Recurrence recurrence = own == null ? Recurrence.fromStoredText(call.recurrence()) : own.recurrence();
+        Instant since = doneUntil(call, now);
+        Instant first = recurrence.nextAfter(since);
+        boolean isBusy = unansweredCount.getAsInt() > 0 || openAsks.get() > 0;
+        Instant soon = now.plus(CALL_INTERVAL);
+        if (first.isAfter(now)) {
+            return replyWithoutSending(call, since, (isBusy ? earlierOf(first, soon) : first).toEpochMilli());
+        } else if (isBusy && !terms.allowsBacklog()) {
+            return replyWithoutSending(call, since, soon.toEpochMilli());
+        }
+
+        Instant latest = recurrence.latestBetween(first, now);
+        Instant occurrence = terms.isFixed() ? latest : Instant.ofEpochMilli(terms.occurrenceMillis());
+        if (occurrence.isBefore(first) || occurrence.isAfter(now)) {
+            return replyWithoutSending(call, since, -latest.toEpochMilli());
+        }
+        Job<?> job = own != null && own.fixedJob() != null ? own.fixedJob() : decode(call, terms);
+        if (job == null) {
+            return reject(OTHER_RELEASE);
+        }
+        Persisted<Progress> write = save(new Progress(call.recurrence(), occurrence.toEpochMilli()));
+        if (occurrence.isAfter(first)) {
+            write = write.thenRun(saved -> reports.onOccurrencesMerged(id()));
+        }
+        long nextCallMillis = earlierOf(recurrence.nextAfter(occurrence), soon).toEpochMilli();
+        return send(job, occurrence, terms, write).thenReply(saved -> nextCallMillis);
+    }
+
+    private static boolean agrees(Schedule<?> own, Advance call, Terms terms) {
+        return own.recurrence().toStoredText().equals(call.recurrence())
+                && (own.fixedJob() != null) == terms.isFixed()
+                && own.allowsBacklog() == terms.allowsBacklog();
+    }
+
+    private Instant doneUntil(Advance call, Instant now) {
+        Instant stored = Instant.ofEpochMilli(state().untilMillis());
+        return state().recurrence().equals(call.recurrence())
+                ? stored
+                : Collections.max(List.of(stored, state().recurrence().isEmpty() ? now : now.minus(CHANGE_LOOKBACK)));
+    }
+
+    /** Stores where a new or changed schedule begins. */
+    private Effect<Long> replyWithoutSending(Advance call, Instant since, long millis) {
+        return state().recurrence().equals(call.recurrence())
+                ? reply(millis)
+                : save(new Progress(call.recurrence(), since.toEpochMilli())).thenReply(saved -> millis);
+    }
+
+    private static Instant earlierOf(Instant left, Instant right) {
+        return left.isBefore(right) ? left : right;
+    }
+
+    /** Returns the caller's job, or null if this node's release lacks its entity type or request. */
+    private @Nullable Job<?> decode(Advance call, Terms terms) {
+        for (EntityType<?> type : declared.types()) {
+            if (type.name().equals(terms.typeName())) {
                 return decodeAs(call, type);
             }
         }
@@ -103,13 +190,11 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
     }
 
     @SuppressWarnings("unchecked") // The protocol of a type has only its requests.
-    private <E extends Entity<E>> @Nullable Schedule<E> decodeAs(Advance call, EntityType<E> type) {
+    private <E extends Entity<E>> @Nullable Job<E> decodeAs(Advance call, EntityType<E> type) {
         try {
             Object request = protocolOf(entity(type.type(), call.id()))
                     .decodeRequest(new EncodedValue(call.requestName(), new Cbor(call.request())));
-            return new Schedule<>(
-                    id(), Recurrence.fromStoredText(call.recurrence()), type.type(), call.id(), (Request<E, ?>)
-                            request);
+            return new Job<>(type.type(), call.id(), (Request<E, ?>) request);
         } catch (RuntimeException unreadable) { // Decoding runs the user's constructors.
             return null;
         }
@@ -119,14 +204,37 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
         return ((OutsideTarget<?>) receiver).protocol();
     }
 
-    /** An entity that stores nothing cannot recognize a repeated message, so it gets a tell. */
-    private <E extends Entity<E>> Persisted<Progress> send(Schedule<E> schedule, Persisted<Progress> write) {
-        EntityRef<E> receiver = entity(schedule.type(), schedule.id());
-        if (Stream.<Class<?>>of(DurableEntity.class, EventSourcedEntity.class, Workflow.class)
-                .anyMatch(stored -> stored.isAssignableFrom(schedule.type()))) {
-            return write.thenSend(receiver, schedule.request());
+    /** An entity that stores nothing cannot recognize a repeated message, so its request is sent only once. */
+    private <E extends Entity<E>> Persisted<Progress> send(
+            Job<E> job, Instant occurrence, Terms terms, Persisted<Progress> write) {
+        EntityRef<E> receiver = entity(job.type(), job.id());
+        if (job.request() instanceof WorkflowStart<?>) {
+            return write.thenSend(receiver, job.request()).thenRun(saved -> reportIfFinished(job, occurrence));
+        } else if (Stream.<Class<?>>of(DurableEntity.class, EventSourcedEntity.class, Workflow.class)
+                .anyMatch(stored -> stored.isAssignableFrom(job.type()))) {
+            return write.thenSend(receiver, job.request());
+        } else if (terms.allowsBacklog()) {
+            receiver.tell(job.request());
+            return write;
         }
-        receiver.tell(schedule.request());
-        return write;
+        return write.thenRun(saved -> {
+            openAsks.incrementAndGet();
+            Object unused = receiver.ask(job.request(), MAX_ASK_TIMEOUT)
+                    .whenComplete((reply, failure) -> openAsks.decrementAndGet());
+        });
+    }
+
+    /** The reply to {@code run} is the same for a new workflow and for a finished one, so this asks for the status. */
+    @SuppressWarnings("unchecked") // The receiver is a workflow.
+    private <E extends Entity<E>> void reportIfFinished(Job<E> job, Instant occurrence) {
+        String name = id();
+        Request<?, WorkflowStatus> query = Workflow.status();
+        Object unused = entity(job.type(), job.id())
+                .ask((Request<E, WorkflowStatus>) query)
+                .thenAccept(status -> {
+                    if (status.isOver() && status.since().isBefore(occurrence)) {
+                        reports.onWorkflowFinished(name, occurrence, job);
+                    }
+                });
     }
 }

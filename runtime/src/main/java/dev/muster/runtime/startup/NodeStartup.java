@@ -42,8 +42,10 @@ import dev.muster.runtime.node.NodeData;
 import dev.muster.runtime.node.NodeDeclarations;
 import dev.muster.runtime.node.NodeMetrics;
 import dev.muster.runtime.node.NodePages;
+import dev.muster.runtime.node.NodeReach;
 import dev.muster.runtime.node.TimelineRecorder;
 import dev.muster.runtime.overload.RefusalWarnings;
+import dev.muster.runtime.schedule.ScheduleFeature;
 import dev.muster.runtime.shutdown.LostWritesGuard;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.shutdown.ProcessTerminator;
@@ -137,7 +139,7 @@ public final class NodeStartup {
                             new Consumers(declarations.consumers()),
                             new CoordinationFeature(declarations.hasCoordination()),
                             new ViewFeature(declarations.views()),
-                            declarations.schedules(),
+                            new ScheduleFeature(declarations.schedules()),
                             new ApiFeature(declarations.apis(), () -> Objects.requireNonNull(node.get()))),
                     node);
         }
@@ -269,7 +271,6 @@ public final class NodeStartup {
         CompletionStage<Void> unused = store.summarize().thenAccept(journal -> logStart(plan, membership, journal));
         this.durableLog = new JournalDurableLog(system, lease, settings.clusterName());
         Crdts crdts = startReplication(plan, system, membership, durableLog, joiner);
-        NodeData.of(system).set(crdts);
         HostingGate.of(system).closeUntil(mayHost);
 
         NodeSettings.Hosting hosting = settings.hosting();
@@ -314,6 +315,7 @@ public final class NodeStartup {
                 pages,
                 shutdown,
                 new CompletableFuture<>());
+        NodeData.of(system).set(new NodeReach(components));
     }
 
     private List<Metric> readMetrics() {
@@ -430,7 +432,8 @@ public final class NodeStartup {
                 plan.types().inRelease(),
                 plan.protocolHash(),
                 () -> StoreReaders.openView(system),
-                JournalDurableLog::persistenceId);
+                JournalDurableLog::persistenceId,
+                components.feature(ScheduleFeature.class));
         OtherClusters otherClusters = new OtherClusters(
                 plan.settings().clusterName(),
                 self,

@@ -21,6 +21,7 @@ import dev.muster.sharding.bridge.CommittedStates;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -37,8 +38,8 @@ final class LocalView<R> {
     private final ViewDefinition<R> definition;
     private final TableName tableName;
     private final ViewHost host;
-    private final CommittedStates states;
-    private final RowLoader<R> loader;
+    private final @Nullable CommittedStates states;
+    private final @Nullable RowLoader<R> loader;
     private final TableMonitor monitor;
     private final ViewCounters counters = new ViewCounters();
     private final PageWatches<R> watches;
@@ -46,12 +47,13 @@ final class LocalView<R> {
     /** Why no query can be answered, or null. */
     private volatile @Nullable String obstacle;
 
-    LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host, LoadBudget budget) {
+    /** Creates a view. Without a budget it loads no entities, and only answers from rows that a test has written. */
+    LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host, @Nullable LoadBudget budget) {
         this.definition = definition;
         this.tableName = tableName;
         this.host = host;
-        this.states = host.statesOf(tableName);
-        this.loader = new RowLoader<>(definition, host, states, budget);
+        this.states = budget == null ? null : host.statesOf(tableName);
+        this.loader = budget == null ? null : new RowLoader<>(definition, host, states(), budget);
         this.monitor = new TableMonitor(host, tableName);
         this.watches = new PageWatches<>(this);
     }
@@ -154,7 +156,7 @@ final class LocalView<R> {
 
     /** Loads one entity at a time, so that a query takes only one of the view's threads. */
     private CompletableFuture<Boolean> writeCurrentRows(Table table, List<String> entityIds) {
-        if (entityIds.isEmpty()) {
+        if (entityIds.isEmpty() || loader == null) {
             return completedFuture(true);
         }
         List<Row> rows = new ArrayList<>();
@@ -163,7 +165,7 @@ final class LocalView<R> {
         for (String id : entityIds) {
             loads = loads.thenCompose(earlier -> host.platform()
                     .orTimeout(
-                            loader.load(id, false, null),
+                            loader().load(id, false, null),
                             Duration.ofNanos(
                                     Math.max(1, deadlineNanos - host.platform().nanoTime())))
                     .exceptionally(timeout -> Loaded.unread(new RowLoader.Failure(
@@ -249,15 +251,15 @@ final class LocalView<R> {
     }
 
     CommittedStates states() {
-        return states;
+        return Objects.requireNonNull(states);
     }
 
     IdSource idSource() {
-        return states.isEventSourced() ? IdSource.JOURNALS : IdSource.STATES;
+        return states().isEventSourced() ? IdSource.JOURNALS : IdSource.STATES;
     }
 
     RowLoader<R> loader() {
-        return loader;
+        return Objects.requireNonNull(loader);
     }
 
     TableMonitor monitor() {

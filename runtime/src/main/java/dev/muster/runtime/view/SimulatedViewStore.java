@@ -31,6 +31,14 @@ record SimulatedViewStore(Database database, SimulatedReads connection) implemen
             return find(seen.name()).equals(Optional.of(seen)) ? nextWrite : CompletableFuture.completedFuture(true);
         }
 
+        /** Writes rows in place of a worker, and marks their table as built. */
+        void writeReady(String name, List<Row> rows) {
+            Table table = memory.open(name).join();
+            memory.commit(table.id(), table.step(), new Progress("", "", true), rows, List.of(), List.of())
+                    .join();
+            onWritten();
+        }
+
         private void onWritten() {
             CompletableFuture<Void> written = nextWrite;
             nextWrite = new CompletableFuture<>();

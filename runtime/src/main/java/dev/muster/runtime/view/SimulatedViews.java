@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The views of all releases in one simulation, which share their rows. Each simulated node runs the production code.
@@ -46,14 +48,16 @@ public final class SimulatedViews {
     }
 
     /**
-     * Returns the query of all rows of a view, on the test's node.
+     * Returns the query of all rows of a view, on a member or on the test's node.
      *
-     * @throws IllegalArgumentException if the current release does not declare it
+     * @throws IllegalArgumentException if the node's release does not declare it
      */
-    public <R> ViewQuery<R> query(ViewDefinition<R> definition, Map<ViewDefinition<?>, TableName> tables) {
-        return testNodes
-                .computeIfAbsent(cluster.testNode(), testNode -> declare(testNode, tables))
-                .query(definition);
+    public <R> ViewQuery<R> query(
+            SimulatedNode node, ViewDefinition<R> definition, Map<ViewDefinition<?>, TableName> tables) {
+        DeclaredViews views = node.equals(cluster.testNode())
+                ? testNodes.computeIfAbsent(node, testNode -> declare(testNode, tables))
+                : members.get(node);
+        return (views == null ? declare(node, tables) : views).query(definition); // A removed node may still run.
     }
 
     /** Describes each view of the current release that has not caught up, or has failed for an entity. */
@@ -67,7 +71,9 @@ public final class SimulatedViews {
                 descriptions.add(label + " has not caught up");
                 continue;
             }
-            if (!testNodes.values().stream()
+            if (!Stream.concat(
+                            testNodes.values().stream(),
+                            cluster.runningNodes().stream().map(members::get).filter(Objects::nonNull))
                     .flatMap(views -> views.all().stream())
                     .filter(other -> other.tableName().equals(view.tableName()))
                     .allMatch(other -> other.watches().isCurrentAt(table.get()))) {

@@ -21,6 +21,7 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.SuspendedSenders;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
@@ -69,6 +70,7 @@ final class PendingWorkCheck {
     private final SortedMap<String, TypeProtocol> localProtocols = new TreeMap<>();
     private final Set<String> droppedTypes;
     private final int loweredLimitBytes;
+    private final SuspendedSenders suspended;
 
     /** The requests that may have stored values that this release rejects, by entity type. */
     private final SortedMap<String, SortedSet<String>> changedRequests = new TreeMap<>();
@@ -92,7 +94,9 @@ final class PendingWorkCheck {
             ReleaseContract contract,
             Collection<TypeProtocol> protocols,
             Set<String> droppedTypes,
-            int loweredLimitBytes) {
+            int loweredLimitBytes,
+            SuspendedSenders suspended) {
+        this.suspended = suspended;
         this.scanner = scanner;
         this.contract = contract;
         this.droppedTypes = new TreeSet<>(droppedTypes);
@@ -206,12 +210,34 @@ final class PendingWorkCheck {
         EntityName entity = new EntityName(type.typeName(), id);
         PendingWork work = scanner.readPendingWork(type, id);
         OutboxMessageKey.Origin origin = new OutboxMessageKey.Origin(entity, work.generation());
+        if (suspended.contains(entity)) {
+            if (droppedTypes.contains(entity.type())) {
+                reportSuspended(origin, work);
+            }
+            return Optional.empty();
+        }
         return work.reminders().stream()
                 .flatMap(reminder -> checkReminder(entity, reminder).stream())
                 .findFirst()
                 .or(() -> work.messages().stream()
                         .flatMap(message -> checkMessage(origin, message).stream())
                         .findFirst());
+    }
+
+    private void reportSuspended(OutboxMessageKey.Origin origin, PendingWork work) {
+        int count = (int) work.messages().stream()
+                .filter(message -> !isHandled(origin, message))
+                .count();
+        if (count > 0) {
+            suspended.onMessagesFound(origin.sender(), count);
+        }
+    }
+
+    /** A sender records a reply a few seconds late, so the receiver's inbox decides. */
+    private boolean isHandled(OutboxMessageKey.Origin origin, OutgoingMessage message) {
+        return findLastHandled(origin, message)
+                .filter(last -> last.number() >= message.number())
+                .isPresent();
     }
 
     private Optional<String> checkReminder(EntityName entity, Reminder reminder) {
@@ -248,12 +274,9 @@ final class PendingWorkCheck {
         EncodedValue request = message.message();
         String description = origin.sender() + " has an unanswered message " + request.name() + " to " + message.to();
         if (droppedTypes.contains(senderType)) {
-            // A sender records a reply a few seconds late, so the receiver's inbox decides whether the message was
-            // handled.
-            boolean isHandled = findLastHandled(origin, message)
-                    .filter(last -> last.number() >= message.number())
-                    .isPresent();
-            return isHandled ? Optional.empty() : Optional.of(droppedTypeMessage(senderType, description));
+            return isHandled(origin, message)
+                    ? Optional.empty()
+                    : Optional.of(droppedTypeMessage(senderType, description));
         }
         if (droppedTypes.contains(receiverType)) {
             return Optional.of(droppedTypeMessage(receiverType, description));

@@ -10,6 +10,7 @@ import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.request.SuspendedSenders;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -83,6 +84,7 @@ public final class StoreChecks {
     private final int shards;
     private final String clusterName;
     private final UnaryOperator<String> durableLogIds;
+    private final SuspendedSenders suspended;
     private final String protocolHash;
     private final StoreScanner scanner;
     private final SettingsStore settingsStore;
@@ -105,7 +107,9 @@ public final class StoreChecks {
             List<EntityType<?>> entityTypes,
             String protocolHash,
             Supplier<StoreView> views,
-            UnaryOperator<String> durableLogIds) {
+            UnaryOperator<String> durableLogIds,
+            SuspendedSenders suspended) {
+        this.suspended = suspended;
         this.system = system;
         this.config = system.settings().config();
         this.shards = config.getInt(SHARDS);
@@ -164,7 +168,7 @@ public final class StoreChecks {
         requireShardCountMatchesData(contract, record);
 
         PendingWorkCheck check =
-                new PendingWorkCheck(scanner, contract, protocols, Set.of(), loweredLimitBytes(record));
+                new PendingWorkCheck(scanner, contract, protocols, Set.of(), loweredLimitBytes(record), suspended);
         requireNoBlockingWork(check, record);
         check.changedReplies()
                 .forEach((type, requests) -> LOG.warn(
@@ -199,7 +203,7 @@ public final class StoreChecks {
         if (isFirstMemberOfNewRelease()
                 || contractBeforeJoin.types().keySet().stream().anyMatch(type -> !isSchemaUnchanged(contract, type))) {
             requireNoBlockingWork(
-                    new PendingWorkCheck(scanner, contract, protocols, Set.of(), Integer.MAX_VALUE), record);
+                    new PendingWorkCheck(scanner, contract, protocols, Set.of(), Integer.MAX_VALUE, suspended), record);
         }
         UnaryOperator<SettingsRecord> missingTypes = checkMissingTypes(
                 contract, record, hostedTypesOf(Cluster.get(system).selfMember(), contract), this::isHostedByMember);
@@ -236,7 +240,8 @@ public final class StoreChecks {
                 continue;
             }
             Optional<String> work = findBlockingWork(
-                    new PendingWorkCheck(scanner, contract, protocols, Set.of(type), Integer.MAX_VALUE), record);
+                    new PendingWorkCheck(scanner, contract, protocols, Set.of(type), Integer.MAX_VALUE, suspended),
+                    record);
             if (work.isEmpty()) {
                 if (contractBeforeJoin.absentTypes().contains(type)) {
                     finished.add(type);

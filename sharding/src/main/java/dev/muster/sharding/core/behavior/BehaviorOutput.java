@@ -19,10 +19,10 @@ public sealed interface BehaviorOutput {
     }
 
     /**
-     * Applies this output to those that a dormant entity holds by key until it is revived. Returns false if it has to
-     * be performed at once instead.
+     * Applies this output to the timers that a dormant entity holds by key. Returns false if it has to be performed at
+     * once instead.
      */
-    default boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+    default boolean tryHoldWhileDormant(Map<String, BehaviorOutput> held) {
         return false;
     }
 
@@ -96,7 +96,7 @@ public sealed interface BehaviorOutput {
         }
 
         @Override
-        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+        public boolean tryHoldWhileDormant(Map<String, BehaviorOutput> held) {
             held.put(key, this);
             return true;
         }
@@ -109,7 +109,7 @@ public sealed interface BehaviorOutput {
         }
 
         @Override
-        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+        public boolean tryHoldWhileDormant(Map<String, BehaviorOutput> held) {
             held.put(key, this);
             return true;
         }
@@ -118,7 +118,7 @@ public sealed interface BehaviorOutput {
     /** Cancels the timer with the given key, if there is one. */
     record Cancel(String key) implements BehaviorOutput {
         @Override
-        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
+        public boolean tryHoldWhileDormant(Map<String, BehaviorOutput> held) {
             held.remove(key);
             return true;
         }
@@ -131,23 +131,10 @@ public sealed interface BehaviorOutput {
     record Pipe(Consumer<PipeSink> source) implements BehaviorOutput {}
 
     /** Ends the subscription with a key, if there is one, and subscribes to the source unless that is null. */
-    record Follow(String key, @Nullable FollowedSource<?> source) implements BehaviorOutput {
-        /** An update could revive the entity, as a timer could. */
-        @Override
-        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
-            held.put(new Follow(key, null), this); // A timer may have the same key.
-            return true;
-        }
-    }
+    record Follow(String key, @Nullable FollowedSource<?> source) implements BehaviorOutput {}
 
     /** Passivates the entity unless another handler has run since it asked for that. */
-    record Passivate() implements BehaviorOutput {
-        /** A dormant entity drops this output. */
-        @Override
-        public boolean tryHoldWhileDormant(Map<Object, BehaviorOutput> held) {
-            return true;
-        }
-    }
+    record Passivate() implements BehaviorOutput {}
 
     /** Sends a message that was deferred while the handler ran. */
     record Send(Runnable message) implements BehaviorOutput {}

@@ -44,6 +44,9 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
         if (entity instanceof Drainable drainable) {
             behavior.setDrainable(drainable);
         }
+        if (entity instanceof OutboxController controller) {
+            behavior.setOutboxController(controller);
+        }
         if (entity instanceof EnvironmentUser user) {
             user.setEnvironment(behavior::environment);
         }

@@ -67,6 +67,7 @@ public final class EntityBehavior {
     private @Nullable Instant frozenNow;
     private int pendingPipes;
     private @Nullable Drainable drainable;
+    private @Nullable OutboxController outboxController;
     private @Nullable FeatureSource features;
     private long handlerCount;
     private boolean isEvaluatingQuery;
@@ -90,6 +91,14 @@ public final class EntityBehavior {
 
     public void setDrainable(Drainable entity) {
         drainable = entity;
+    }
+
+    void setOutboxController(OutboxController entity) {
+        outboxController = entity;
+    }
+
+    public @Nullable OutboxController outboxController() {
+        return outboxController;
     }
 
     /** See {@link Drainable#drain}. Other entities have no background work. */

@@ -2,6 +2,7 @@ package dev.muster.sharding.core.delivery;
 
 import dev.muster.membership.wire.Unicode;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
@@ -100,6 +101,19 @@ public final class Recurrence {
             throw neverMatchesException(cronText());
         }
         return next;
+    }
+
+    /** Returns the last occurrence up to {@code end}, given the occurrence {@code first} that is not after it. */
+    public Instant latestBetween(Instant first, Instant end) {
+        Instant latest = first;
+        for (Duration back = Duration.ofMinutes(1); end.minus(back).isAfter(latest); back = back.multipliedBy(2)) {
+            Instant found = nextAfter(end.minus(back));
+            latest = found.isAfter(end) ? latest : found;
+        }
+        for (Instant next = nextAfter(latest); !next.isAfter(end); next = nextAfter(next)) {
+            latest = next;
+        }
+        return latest;
     }
 
     private @Nullable Instant findNextAfter(Instant after) {

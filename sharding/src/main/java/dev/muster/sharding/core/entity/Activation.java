@@ -364,7 +364,7 @@ public final class Activation extends EntityMailbox {
     }
 
     private void handle(EntityInput input) {
-        if (isDormant() && input.runsQueryHandler() && !tryPrepareFor(input)) {
+        if (isDormant() && input.needsOnActivate() && !tryPrepareFor(input)) {
             return;
         }
         input.handle(requireInstance());
@@ -385,7 +385,7 @@ public final class Activation extends EntityMailbox {
         }
     }
 
-    /** Runs {@code onActivate} before a dormant entity's first query. Returns false if the query has been refused. */
+    /** Runs {@code onActivate} before a dormant entity's first read. Returns false if the read has been refused. */
     private boolean tryPrepareFor(EntityInput query) {
         if (!hasLease()) {
             query.refuse(this, Refusal.LEASE_LOST, null);

@@ -74,7 +74,7 @@ interface EntityInput {
     }
 
     /** Returns whether a dormant entity has to run {@code onActivate} before it handles the input. */
-    default boolean runsQueryHandler() {
+    default boolean needsOnActivate() {
         return false;
     }
 

@@ -4,7 +4,9 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.FeatureSource;
+import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.behavior.ProcessState;
+import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
@@ -48,6 +50,15 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
             topicLog.chargeTo(mailbox.entities().budget());
         }
         behavior.handlers().attachTaggedReplyHandler(typeContext().protocol(), this::trackerIfPresent);
+        OutboxController controller = behavior.outboxController();
+        if (controller != null) {
+            controller.attachOutbox(this::countUnansweredMessages);
+        }
+    }
+
+    private int countUnansweredMessages() {
+        Outbox outbox = tracker == null ? null : tracker.outbox();
+        return outbox == null ? 0 : outbox.unansweredCount();
     }
 
     public EntityMailbox mailbox() {
@@ -118,6 +129,16 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     /** Passes work to the feature that accepts it. */
     void submit(Object work) {
         featureFor(work).receive(work);
+    }
+
+    /** Starts the timers that a dormant entity holds, because something other than a read has happened to it. */
+    public void releaseTimers() {
+        turns.releaseTimers();
+    }
+
+    /** Returns whether the last turn is performed only when its dormant entity has been revived. */
+    public boolean isAwaitingRevival() {
+        return turns.isAwaitingRevival();
     }
 
     TurnRunner turns() {

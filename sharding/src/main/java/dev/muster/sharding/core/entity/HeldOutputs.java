@@ -1,16 +1,17 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
-import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The outputs of a dormant instance that wait until the entity is revived. Not thread safe. */
 final class HeldOutputs {
-    /** The outputs that start a timer, by its key. The delays begin with the revival. */
-    private final Map<Object, BehaviorOutput> timers = new LinkedHashMap<>();
+    /** The outputs that start a timer, by its key. The delays begin with their release. */
+    private final Map<String, BehaviorOutput> timers = new LinkedHashMap<>();
 
+    private boolean areTimersReleased;
     private @Nullable Turn reviving;
 
     /** Holds a turn that has to revive the entity, and returns whether there is one. */
@@ -22,11 +23,15 @@ final class HeldOutputs {
     }
 
     boolean tryHoldTimer(BehaviorOutput output) {
-        return output.tryHoldWhileDormant(timers);
+        return !areTimersReleased && output.tryHoldWhileDormant(timers);
     }
 
-    Collection<BehaviorOutput> timers() {
-        return timers.values();
+    /** Returns the held timers, and holds no further ones. */
+    List<BehaviorOutput> releaseTimers() {
+        List<BehaviorOutput> released = List.copyOf(timers.values());
+        timers.clear();
+        areTimersReleased = true;
+        return released;
     }
 
     /** Returns the turn that is reviving the entity, or null until there is one. */

@@ -72,11 +72,14 @@ final class RequestInput extends Mailbox.MessageNode {
         WakeupEntry.registerDuringRecovery(instance.mailbox(), delivery);
     }
 
-    /** An outbox message revives an erased entity, unless it is a late copy. */
+    /** An erased entity is revived if it is a singleton, and by an outbox message that is not a late copy. */
     @Override
     public DormantResult offerToDormant(EntityInstance instance) {
         EntityMailbox mailbox = instance.mailbox();
-        if (!(delivery.key() instanceof OutboxMessageKey)) {
+        if (isKeepActive() && mailbox.hasLease()) {
+            mailbox.putBack(delivery);
+            return DormantResult.REVIVE;
+        } else if (!(delivery.key() instanceof OutboxMessageKey)) {
             return DormantResult.HANDLE;
         } else if (!mailbox.hasLease()) {
             mailbox.holdOrRefuse(delivery);
@@ -87,10 +90,13 @@ final class RequestInput extends Mailbox.MessageNode {
         return DormantResult.ANSWERED;
     }
 
+    private boolean isKeepActive() {
+        return WatchKey.KEEP_ACTIVE.equals(delivery.key()) && WatchKey.NO_QUERY.equals(delivery.request());
+    }
+
     @Override
-    public boolean runsQueryHandler() {
-        return delivery.key() == null
-                || (delivery.key() instanceof WatchKey && !WatchKey.NO_QUERY.equals(delivery.request()));
+    public boolean needsOnActivate() {
+        return delivery.key() == null || delivery.key() instanceof WatchKey;
     }
 
     @Override

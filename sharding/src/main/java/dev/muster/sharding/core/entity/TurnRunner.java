@@ -298,12 +298,16 @@ final class TurnRunner {
         return held != null && held.reviving() != null;
     }
 
+    void releaseTimers() {
+        if (held != null) {
+            held.releaseTimers().forEach(timer -> perform(new Turn(instance, null), timer));
+        }
+    }
+
     void releaseOutputs() {
-        HeldOutputs released = Objects.requireNonNull(held);
+        Turn reviving = Objects.requireNonNull(held).reviving();
+        releaseTimers();
         held = null;
-        Turn reviving = released.reviving();
-        Turn turn = reviving == null ? new Turn(instance, null) : reviving;
-        released.timers().forEach(timer -> perform(turn, timer));
         if (reviving != null) {
             run(reviving);
         }

@@ -42,9 +42,10 @@ import org.jspecify.annotations.Nullable;
  * entity remembered.
  *
  * <p>A poll and a read probe the entity too. If it is erased, it becomes DORMANT and answers them from its initial state.
- * It runs {@code onActivate} only before the first query handler, is not remembered, and holds its timers. Any other call
- * revives it, and so does a handler whose outputs need an active entity. It then continues with REGISTERING or ACTIVE, and
- * keeps its instance and those outputs, so that no user code runs twice.
+ * It runs {@code onActivate} before the first of them, and then works like a new entity, except that being read must not
+ * bring it back: it is not remembered, and holds its timers until something that it follows changes. Any other call revives
+ * it, and so do a singleton's poll and a handler whose outputs need an active entity. It then continues with REGISTERING or
+ * ACTIVE, and keeps its instance and those outputs, so that no user code runs twice.
  *
  * <p>The data and the list of remembered entities cannot change in one write. The list therefore marks the entity before
  * its data is erased. After a failure or a crash, a marked entity is probed. If it is erased, it leaves the list, and
@@ -387,7 +388,7 @@ public final class Lifecycle {
         return concat(List.of(Output.BECOME_DORMANT), conditions.isRemembered() ? checkDormancyLater() : NONE);
     }
 
-    /** Is called before a request reaches a query handler of a dormant entity. Requires a node lease. */
+    /** Is called before a dormant entity answers a read or a poll. Requires a node lease. */
     public List<Output> beforeDormantQuery() {
         if (instance == Instance.PREPARED) {
             return NONE;

@@ -1,10 +1,12 @@
 package dev.muster.sharding.core.outbox;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.MessageForwarder;
+import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
@@ -28,6 +30,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -260,9 +264,7 @@ public final class MessageRelay implements EntityFeature {
             for (OutgoingMessage message :
                     outbox.takeMessagesToSend(mailbox.platform().nanoTime())) {
                 OutboxMessageKey key = outbox.deduplicationKeyOf(message, self());
-                typeContext
-                        .outboxSender()
-                        .send(message, key)
+                send(message, key)
                         .whenComplete((reply, failure) ->
                                 mailbox.tell(new SendOutcome(message.number(), key.token(), reply, failure)));
             }
@@ -281,6 +283,14 @@ public final class MessageRelay implements EntityFeature {
             }
             sendSettlementQueries(inbox);
         }
+    }
+
+    private CompletionStage<@Nullable Object> send(OutgoingMessage message, OutboxMessageKey key) {
+        OutboxController controller = instance.behavior().outboxController();
+        String suspension = controller == null ? null : controller.checkSuspension();
+        return suspension == null
+                ? typeContext.outboxSender().send(message, key)
+                : CompletableFuture.failedFuture(new NotOwner(suspension));
     }
 
     private void sendSettlementQueries(Inbox inbox) {

@@ -1,6 +1,9 @@
 package dev.muster.sharding.core.pipe;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.BehaviorOutput.Repeat;
+import dev.muster.sharding.core.behavior.BehaviorOutput.Schedule;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.FeatureInput;
@@ -8,6 +11,7 @@ import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.subscription.FollowedSource;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -38,6 +42,9 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
 
     /** Whether the current turn has to be repeated. Only the entity's thread uses it. */
     private boolean isPostponed;
+
+    /** Whether no element has been handled yet. Only the entity's thread uses it. */
+    private boolean isFirst = true;
 
     Followed(EntityInstance instance, FollowedSource<T> source, UpdateBackoffs backoffs, Runnable onEnded) {
         this.instance = instance;
@@ -125,18 +132,26 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         T next = element;
         Throwable cause = failure;
         if (next != null) {
-            if (tryHandle(() -> source.request().apply(next))) {
-                element = null;
-                requestNext();
+            if (!isFirst || !source.isBaseline().test(next)) {
+                instance.releaseTimers();
             }
-        } else if (wasEnded
-                && (cause == null || tryHandle(() -> source.onFailure().apply(cause)))
-                && !isCanceled) {
-            onEnded.run(); // If the handler has reused the key, this subscription is canceled.
+            runTurn(() -> source.request().apply(next), this::requestNext);
+        } else if (wasEnded && cause != null) {
+            runTurn(() -> source.onFailure().apply(cause), this::end);
+        } else if (wasEnded) {
+            end();
+        }
+    }
+
+    private void end() {
+        if (!isCanceled) { // If the handler has reused the key, this subscription is canceled.
+            onEnded.run();
         }
     }
 
     private void requestNext() {
+        isFirst = false;
+        element = null;
         isQueued.set(false);
         Flow.Subscription current = subscription;
         try {
@@ -150,8 +165,8 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         }
     }
 
-    /** Returns false if the request has been queued for another attempt. */
-    private boolean tryHandle(Supplier<Object> request) {
+    /** Runs the handler, and then {@code onHandled} unless the request has been queued for another attempt. */
+    private void runTurn(Supplier<Object> request, Runnable onHandled) {
         EntityMailbox mailbox = instance.mailbox();
         mailbox.markUsed();
         isPostponed = false;
@@ -167,8 +182,21 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
                 mailbox.tellAfter(retryDelayFor(reason), Followed.this);
             }
         };
-        turn.perform(turn.runHandler(
-                Followed.class, TraceContext.NONE, () -> instance.behavior().receiveFrom("a subscription", request)));
-        return !isPostponed;
+        List<BehaviorOutput> outputs = turn.runHandler(
+                Followed.class, TraceContext.NONE, () -> instance.behavior().receiveFrom("a subscription", request));
+        if (outputs.stream().anyMatch(output -> output instanceof Schedule || output instanceof Repeat)) {
+            instance.releaseTimers(); // The handler continues its work with that timer.
+        }
+        turn.perform(outputs);
+        FeatureInput finish = current -> {
+            if (!isPostponed) {
+                onHandled.run();
+            }
+        };
+        if (instance.isAwaitingRevival()) { // Its write can still be postponed.
+            mailbox.tell(finish);
+        } else {
+            finish.handle(instance);
+        }
     }
 }

@@ -5,6 +5,7 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.cluster.routing.ShardedOutboxSender;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.entity.OutboxSender;
+import dev.muster.sharding.foundation.request.SuspendedSenders;
 import java.util.List;
 import java.util.Set;
 
@@ -28,6 +29,10 @@ public interface SimulatedApplication {
     /** Describes the work outside of entities that is not finished, such as events that a consumer has not handled. */
     default List<String> describeUnfinishedWork() {
         return List.of();
+    }
+
+    default SuspendedSenders suspendedSenders() {
+        return SuspendedSenders.NONE;
     }
 
     /** Returns whether the entities of a type always have a pipe open, so that this is no sign of unfinished work. */

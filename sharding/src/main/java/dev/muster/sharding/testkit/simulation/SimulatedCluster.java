@@ -5,8 +5,11 @@ import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
+import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.SuspendedSenders;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -236,10 +239,29 @@ public final class SimulatedCluster implements AutoCloseable {
         SimulatedNode testNode = newMember(SimulatedNode.TEST_INDEX, release); // Validates it.
         contract = contract.settleTo(testNode().protocols().all())
                 .settleTo(testNode.protocols().all());
+        testNode().gateways().stream()
+                .filter(gateway -> testNode.gateway(gateway.protocol().name()) == null)
+                .forEach(dropped -> reportSuspended(dropped.typeContext(), release.suspendedSenders()));
         application = release;
         nextRelease = null;
         testNodes.add(testNode);
         restartAll();
+    }
+
+    /** A real node does this when it checks the store for the work of a type that its release has dropped. */
+    private void reportSuspended(EntityTypeContext dropped, SuspendedSenders suspended) {
+        for (String persistenceId :
+                List.copyOf(store.dataOfType(dropped.typeName()).keySet())) {
+            EntityName sender = SimulatedStore.entityOf(persistenceId);
+            Outbox outbox = suspended.contains(sender)
+                    ? new StoredEntity(store, dropped, sender.id())
+                            .deliveryState()
+                            .outbox()
+                    : null;
+            if (outbox != null && outbox.size() > 0) {
+                suspended.onMessagesFound(sender, outbox.size());
+            }
+        }
     }
 
     SimulatedApplication application() {

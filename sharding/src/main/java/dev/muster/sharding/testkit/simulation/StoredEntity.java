@@ -43,6 +43,17 @@ public final class StoredEntity {
                 .toList();
     }
 
+    /**
+     * Returns a source of the current {@link #listIds}.
+     *
+     * @throws IllegalArgumentException if the type is not registered or stores nothing
+     */
+    public static Supplier<List<String>> idsOf(SimulatedNode node, Class<?> type) {
+        EntityTypeContext typeContext = node.typeContextOf(type);
+        TypeStorage.requirePersistent(typeContext.protocol());
+        return () -> listIds(node.cluster().store(), typeContext);
+    }
+
     /** Returns all events since the last erasure, including those that were deleted after a snapshot. */
     public List<Object> events() {
         List<Object> events = new ArrayList<>();

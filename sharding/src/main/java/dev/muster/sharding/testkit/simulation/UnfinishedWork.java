@@ -163,7 +163,8 @@ public final class UnfinishedWork {
             Outbox outbox = delivery.outbox();
             Reminders stored = delivery.reminders();
             Collection<Reminder> reminders = stored == null ? List.of() : stored.all();
-            if (outbox != null) {
+            if (outbox != null
+                    && !cluster.application().suspendedSenders().contains(SimulatedStore.entityOf(persistenceId))) {
                 outbox.unsettledMessages()
                         .forEach(message -> descriptions.add(label + " waits for "
                                 + message.to().type() + " [" + message.to().id() + "] to handle the outbox message "

@@ -19,6 +19,7 @@ import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.SuspendedSenders;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
@@ -138,7 +139,8 @@ class GeneratedReleasesTest {
                         ReleaseContract.EMPTY.settleTo(List.of(writer)),
                         List.of(reader),
                         Set.of(),
-                        Integer.MAX_VALUE)
+                        Integer.MAX_VALUE,
+                        SuspendedSenders.NONE)
                 .findRejectionReason(type -> 1)
                 .isPresent();
 

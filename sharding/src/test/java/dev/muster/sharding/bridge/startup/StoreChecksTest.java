@@ -20,6 +20,7 @@ import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.SuspendedSenders;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashSet;
@@ -257,7 +258,8 @@ class StoreChecksTest {
                 "checks", ConfigFactory.parseString(SETTINGS + settings).withFallback(ConfigFactory.load()));
         try {
             List.of(release).forEach(ProtocolRegistry.of(system)::register);
-            StoreChecks checks = new StoreChecks(system, List.of(), "hash", () -> store, cluster -> cluster);
+            StoreChecks checks =
+                    new StoreChecks(system, List.of(), "hash", () -> store, cluster -> cluster, SuspendedSenders.NONE);
             checks.checkBeforeJoin(contract);
             recorded = checks.checkMissingTypes(
                             contract,

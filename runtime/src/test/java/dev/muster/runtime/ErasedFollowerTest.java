@@ -1,0 +1,177 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Remember;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Update;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Covers what an erased entity hears while it is only read. */
+class ErasedFollowerTest {
+    private static final Duration TICK = Duration.ofMinutes(1);
+
+    /** Keeps its players in a field, stores the messages of a topic, and stores a tick each minute. */
+    static final class Room extends EventSourcedEntity<Room, Integer, Room.Noted> {
+        record Noted(String text) {}
+
+        record Note(String text) implements Request<Room, Void> {}
+
+        record Joined(int count) implements Request<Room, Void> {}
+
+        record Players() implements Request<Room, Integer> {}
+
+        record Close() implements Request<Room, Void> {}
+
+        private final EntityContext<Room> context = EntityContext.of(this);
+        private int players;
+
+        Room() {
+            super(0);
+            on(Note.class, note -> persist(new Noted(note.text())).thenDone());
+            on(Players.class, get -> reply(players));
+            on(Close.class, close -> forget().thenDone());
+            on(Joined.class, joined -> {
+                players += joined.count();
+                return done();
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            timers().every("tick", TICK, new Note("tick"));
+            context.follow(
+                    "players",
+                    context.replicated().presence(id()),
+                    Duration.ZERO,
+                    diff -> new Joined(diff.joined().size() - diff.left().size()));
+            context.follow(
+                    "news",
+                    topic("news", String.class),
+                    update -> update instanceof Update.Item<String> item ? new Note(item.value()) : new Joined(0));
+        }
+
+        @Override
+        protected Integer apply(Integer count, Noted noted) {
+            return count + 1;
+        }
+    }
+
+    private static Node.Builder node(Remember remember) {
+        return Node.named("rooms")
+                .topics()
+                .entity(Room.class, Room::new, EntitySettings.defaults().withRemember(remember));
+    }
+
+    private static EntityRef<Room> erase(EntityRef<Room> room) {
+        room.await(new Room.Note("old"));
+        room.await(new Room.Close());
+        return room;
+    }
+
+    @ParameterizedTest
+    @EnumSource(Remember.class)
+    void a_watch_alone_stores_nothing_and_lets_the_entity_stop_again(Remember remember) {
+        try (ApplicationKit app = ApplicationKit.of(node(remember), 1)) {
+            EntityRef<Room> room = erase(app.entity(Room.class, "r"));
+
+            Collected<Integer> players = app.collect(room.watch(new Room.Players()));
+            app.advance(TICK.multipliedBy(5));
+            players.cancel();
+            app.advance(Duration.ofHours(1));
+            app.await(app.topic("news", String.class).publish("unheard"));
+            app.settle();
+
+            assertThat(app.ids(Room.class)).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Remember.class)
+    void a_join_is_heard_and_starts_the_timers(Remember remember) {
+        try (ApplicationKit app = ApplicationKit.of(node(remember), 1)) {
+            Collected<Integer> players =
+                    app.collect(erase(app.entity(Room.class, "r")).watch(new Room.Players()));
+            app.settle();
+
+            app.replicated().presence("r").join("ann", Map.of());
+            app.advance(TICK.plusSeconds(30));
+
+            assertThat(players.elements()).containsExactly(0, 1);
+            assertThat(app.events(Room.class, "r")).containsExactly(new Room.Noted("tick"));
+        }
+    }
+
+    @Test
+    void a_join_before_the_watch_starts_the_timers_too() {
+        try (ApplicationKit app = ApplicationKit.of(node(Remember.ENTITIES), 1)) {
+            EntityRef<Room> room = erase(app.entity(Room.class, "r"));
+            app.replicated().presence("r").join("ann", Map.of());
+            app.settle();
+
+            Collected<Integer> players = app.collect(room.watch(new Room.Players()));
+            app.advance(TICK.plusSeconds(30));
+
+            assertThat(players.elements()).endsWith(1);
+            assertThat(app.events(Room.class, "r")).containsExactly(new Room.Noted("tick"));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Remember.class)
+    void updates_that_write_revive_an_entity_whose_events_are_followed(Remember remember) {
+        try (ApplicationKit app = ApplicationKit.of(node(remember), 1)) {
+            erase(app.entity(Room.class, "r"));
+            Collected<Room.Noted> events = app.collectValues(app.eventsOf(Room.class, "r"));
+            app.settle();
+
+            List<?> unused = List.of(
+                    app.topic("news", String.class).publish("one"),
+                    app.topic("news", String.class).publish("two"));
+            app.settle();
+
+            assertThat(events.elements()).containsExactly(new Room.Noted("one"), new Room.Noted("two"));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Remember.class)
+    void an_erased_singleton_starts_again(Remember remember) {
+        try (ApplicationKit app = ApplicationKit.of(node(remember).singleton(Room.class, "r"), 1)) {
+            erase(app.entity(Room.class, "r"));
+
+            app.advance(TICK.plusSeconds(30));
+
+            assertThat(app.events(Room.class, "r")).containsExactly(new Room.Noted("tick"));
+        }
+    }
+
+    @Test
+    @Tag("real-time")
+    void a_watched_room_hears_joins_after_its_erasure_on_a_real_node(@TempDir Path data) {
+        try (Node node = node(Remember.ENTITIES).data(data).start()) {
+            AtomicInteger shown = new AtomicInteger(-1);
+            Object unused = erase(node.entity(Room.class, "r"))
+                    .watch(new Room.Players())
+                    .forEach(shown::set);
+            await().atMost(Duration.ofMinutes(1)).until(() -> shown.get() == 0);
+
+            node.presence("r").join("ann", Map.of());
+
+            await().atMost(Duration.ofMinutes(1)).until(() -> shown.get() == 1);
+        }
+    }
+}
