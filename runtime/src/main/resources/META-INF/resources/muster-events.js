@@ -8,12 +8,14 @@ const MAX_SOCKET_SILENCE_MILLIS = 25000; // Two heartbeats, and some more.
 const MAX_ATTEMPT_MILLIS = 35000;
 const MAX_MESSAGE_BYTES = 16384;
 const SOCKET_PAUSE_MILLIS = 60000;
+const MAX_OFFERS = 4;
 const EVENT_STREAM = "text/event-stream";
 const USE_HTTP = 421;
 
 // A 404 is temporary while a deployment adds the route.
 const isPermanent = (status) => status === 204 || (status >= 400 && status < 500 && ![404, 408, 429].includes(status));
 const withJitter = (millis) => millis * (0.5 + Math.random() / 2);
+const pause = (millis) => new Promise((resolve) => setTimeout(resolve, withJitter(millis)));
 const encoder = new TextEncoder();
 const streams = new EventTarget();
 
@@ -24,6 +26,7 @@ const streams = new EventTarget();
  *
  * All handlers are optional:
  *   message, started, gap, failed  get the parsed JSON of each such event
+ *   members                        gets the whole list of a room after each message of diffsOf or joining
  *   disconnected                   is called whenever the connection is lost or an attempt to connect fails
  *   connected                      is called whenever a response starts
  *   refused                        gets a status such as 403, after which no further attempt is made
@@ -33,6 +36,7 @@ const streams = new EventTarget();
 export function listen(url, handlers, options = {}) {
   const address = new URL(url, document.baseURI);
   const lifetime = new AbortController();
+  const members = new Map();
   let backoffMillis = MIN_BACKOFF_MILLIS;
   let attempt, timer, lastEventId;
 
@@ -81,6 +85,9 @@ export function listen(url, handlers, options = {}) {
           isRenewing = event === "renew";
           if (data !== undefined && ["message", "started", "gap", "failed"].includes(event)) {
             notify(event, () => JSON.parse(data));
+            if (event === "message") {
+              notify("members", () => applyDiff(members, JSON.parse(data)));
+            }
           }
         }
       }
@@ -127,7 +134,7 @@ export function listen(url, handlers, options = {}) {
  *   key              the idempotency key; with null, none is sent and nothing is repeated
  *   timeoutMillis    for how long attempts are made; one minute by default
  *   headers          further headers; such a request uses HTTP
- *   socket           with true, uses the socket of the page's streams, and so the cookies that they were opened with
+ *   socket           with true, uses the socket of the page's streams, and so the cookies that it was opened with
  *   withCredentials  as for `listen`
  */
 export async function call(url, body, options = {}) {
@@ -159,7 +166,7 @@ export async function call(url, body, options = {}) {
         throw error;
       }
     }
-    await new Promise((resolve) => setTimeout(resolve, withJitter(backoffMillis)));
+    await pause(backoffMillis);
     // An entity that has discarded the key must refuse the retry. The growing margin covers its time in transit.
     request.headers["Idempotency-Age-Ms"] = Math.ceil(1.1 * Math.max(0, Date.now() - startMillis)) + 1000;
   }
@@ -184,11 +191,19 @@ const overHttp = (address, request, options) =>
 /** A script cannot see that a cookie has changed, for example in another tab, so only HTTP is sure to send the current ones. */
 async function post(address, request, options) {
   const socket = options.socket === true && !options.headers && [...sockets].findLast((open) => open.canCall(address));
-  const response = socket && (await socket.send(address, request));
-  return response && response.status !== USE_HTTP ? response : overHttp(address, request, options);
+  const response = socket && (await socket.send(address, { ...request, headers: { ...request.headers, "Muster-Cookies": socket.cookies } }));
+  if ([401, 403].includes(response?.status)) {
+    socket.isStale = true; // The credentials of its handshake may have expired.
+  } else if (response && response.status !== USE_HTTP) {
+    return response;
+  }
+  return overHttp(address, request, options);
 }
 
-/** Asks over HTTP first. A server with a socket answers only with its path, and any other one with the stream. */
+/**
+ * Asks over HTTP first. A server with a socket keeps the request and answers with a ticket, for which the socket then
+ * carries the response. Any other server answers with the stream. Only HTTP can refuse a stream.
+ */
 async function openStream(url, lastEventId, options, signal) {
   const address = new URL(url);
   const headers = { Accept: EVENT_STREAM };
@@ -198,16 +213,50 @@ async function openStream(url, lastEventId, options, signal) {
       headers["Last-Event-ID"] = lastEventId; // For another origin, it would need a preflight.
     }
   }
-  const get = (Accept) => overHttp(address, { headers: { ...headers, Accept }, signal }, options);
-  const first = await get(options.socket === false || options.headers ? EVENT_STREAM : `${EVENT_STREAM}; muster-socket=1`);
-  const offer = first.status === 204 && first.headers.get("Muster-Socket");
-  if (!offer) {
-    return { response: first };
+  const get = (parameter) => overHttp(address, { headers: { ...headers, Accept: EVENT_STREAM + parameter }, signal }, options);
+  const fallBack = async (reason) => ({ response: await get(`; muster-fallback=${reason}`) }); // The node counts it.
+  if (options.socket === false || options.headers) {
+    return { response: await get("") };
   }
-  const socket = await Socket.accept(new URL(first.url), offer);
-  const request = { method: "GET", headers: { ...headers, "Muster-Ticket": offer.split(" ")[3] }, signal };
-  const response = await socket?.send(new URL(first.url), request);
-  return response && response.status !== USE_HTTP ? { response, isOnSocket: true } : { response: await get(EVENT_STREAM) };
+  for (let offers = 1; ; offers++) {
+    const first = await get("; muster-socket=1");
+    if (first.status !== 204) {
+      return { response: first };
+    }
+    const target = new URL(first.url);
+    const [socketPath, requestPath, cookies, ticket] = first.headers.get("Muster-Socket")?.split(" ") ?? [];
+    if (!ticket || !target.pathname.endsWith(requestPath)) {
+      return fallBack("offer");
+    }
+    const base = target.origin + target.pathname.slice(0, -requestPath.length); // A proxy may remove a prefix.
+    const socket = await Socket.open(base, socketPath, cookies);
+    if (!socket) {
+      return fallBack("handshake");
+    }
+    const response = await socket.send(target, { method: "GET", headers: { ...headers, "Muster-Cookies": cookies, "Muster-Ticket": ticket }, signal });
+    if (!response) {
+      return fallBack("size");
+    } else if (response.status === 200) {
+      return { response, isOnSocket: true };
+    } else if (response.status !== USE_HTTP) {
+      return fallBack("refused");
+    } else if (offers === MAX_OFFERS) {
+      return fallBack("ticket");
+    }
+    await pause(200 * offers); // The next offer may come from another node.
+  }
+}
+
+/** Updates the members of a room, and returns them ordered by key. */
+function applyDiff(members, diff) {
+  if (Array.isArray(diff)) {
+    return diff;
+  } else if (diff.reset) {
+    members.clear();
+  }
+  diff.left.forEach((key) => members.delete(key));
+  diff.members.forEach((member) => members.set(member.key, member));
+  return [...members.keys()].sort().map((key) => members.get(key));
 }
 
 /** Yields the fields of each event. */
@@ -248,27 +297,25 @@ class Socket {
   isOpen = false;
   isRetired = false;
 
+  /** Whether the credentials of the handshake may be out of date. Streams do not use them, but calls would. */
+  isStale = false;
+
   /** Returns the open socket for a server's offer, or nothing if the stream should use HTTP. */
-  static async accept(address, offer) {
-    const [socketPath, requestPath, cookies] = offer.split(" ");
-    if (!address.pathname.endsWith(requestPath)) {
-      return null;
-    }
-    const base = address.origin + address.pathname.slice(0, -requestPath.length); // A proxy may remove a prefix.
+  static async open(base, socketPath, cookies) {
     const url = base.replace(/^http/, "ws") + socketPath;
     const failures = failuresByUrl.get(url);
     if (failures?.allowed <= 0 && performance.now() < failures.untilMillis) {
       return null;
     }
-    let socket = [...sockets].find((known) => known.url === url && known.cookies === cookies && !known.isRetired);
+    let socket = [...sockets].find((known) => known.url === url && !known.isRetired);
     if (!socket) {
-      sockets.forEach((known) => known.url === url && known.retire());
       try {
         socket = new Socket(url, base, cookies);
       } catch {
         return null; // The browser forbids the socket.
       }
     }
+    socket.isStale ||= socket.cookies !== cookies;
     if (await socket.opened) {
       return socket;
     } else if (failuresByUrl.get(url)?.allowed <= 0) {
@@ -294,14 +341,14 @@ class Socket {
   /** The socket of the HTTP API is under /entities/, and so are its requests. */
   canCall(address) {
     const isUnder = (path) => address.href.startsWith(this.base + path);
-    return this.isOpen && !this.isRetired && isUnder("/") && isUnder("/entities/") === this.url.endsWith("/entities/socket");
+    return this.isOpen && !this.isRetired && !this.isStale && isUnder("/") && isUnder("/entities/") === this.url.endsWith("/entities/socket");
   }
 
   /** Returns a promise of the response, or nothing if the request is too large. */
   send(address, { method, headers, body = "", signal }) {
     const id = ++this.#lastId;
     const target = (address.origin + address.pathname + address.search).slice(this.base.length);
-    const lines = Object.entries({ ...headers, "Muster-Cookies": this.cookies }).map(([name, value]) => `${name}: ${value}\n`);
+    const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\n`);
     const message = encoder.encode(`${id} ${method} ${target}\n${lines.join("")}\n${body}`);
     if (message.length > MAX_MESSAGE_BYTES) {
       return null;

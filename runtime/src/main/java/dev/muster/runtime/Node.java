@@ -825,6 +825,16 @@ public final class Node implements ReplicatedData, AutoCloseable {
         }
 
         /**
+         * Adds application routes as {@link #web(int, BiConsumer)} does, but takes the port from {@code muster.web-port},
+         * which can differ between nodes. Without that setting, no server starts, and only {@link Node#pages} or Spring
+         * serves the routes.
+         */
+        public Builder web(BiConsumer<Node, Routes> routes) {
+            applicationRoutes = Objects.requireNonNull(routes, "routes");
+            return this;
+        }
+
+        /**
          * Enables mutual TLS between nodes, which encrypts cluster traffic and admits only peers with a trusted
          * certificate. It does not apply to the web server. Off by default; also set by the keys under
          * {@code muster.tls}.

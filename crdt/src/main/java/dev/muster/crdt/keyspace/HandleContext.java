@@ -25,6 +25,12 @@ import org.jspecify.annotations.Nullable;
  * @param replication performs the operations that involve other nodes
  */
 public record HandleContext(Executor executor, Function<Duration, Executor> delayed, Replication replication) {
+    /** A listener that also learns when its subscription cannot go on. It may be told more than once. */
+    public interface EndListener {
+        /** Called when replication has closed, or with the reason why the value cannot be read. */
+        void onEnd(@Nullable Exception failure);
+    }
+
     /** The replication operations that handles need. */
     public interface Replication {
         /** Completes once this node has all writes to the shard that the required number of members have observed. */
@@ -50,11 +56,33 @@ public record HandleContext(Executor executor, Function<Duration, Executor> dela
     /** Subscribes a listener to the slot's value, with a minimum interval between calls. */
     public <V> Subscription subscribe(
             KeySlot slot, Duration interval, Supplier<V> valueSupplier, Consumer<? super V> listener) {
-        CoalescingNotifier notifier = newNotifier(interval, new DistinctValueDelivery<>(valueSupplier, listener));
+        CoalescingNotifier notifier =
+                newNotifier(interval, reportingEnd(listener, new DistinctValueDelivery<>(valueSupplier, listener)));
         slot.addListener(notifier);
         return () -> {
             slot.removeListener(notifier);
             notifier.close();
+        };
+    }
+
+    /** Returns a delivery that also serves the listener if it is an {@link EndListener}. */
+    public Runnable reportingEnd(Object listener, Runnable delivery) {
+        if (!(listener instanceof EndListener ending)) {
+            return delivery;
+        }
+        if (replication.isClosed()) { // The executor may have stopped too.
+            ending.onEnd(null);
+        }
+        return () -> {
+            try {
+                if (replication.isClosed()) {
+                    ending.onEnd(null);
+                } else {
+                    delivery.run();
+                }
+            } catch (Exception unreadable) {
+                ending.onEnd(unreadable);
+            }
         };
     }
 

@@ -8,6 +8,7 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.CoalescingNotifier;
 import dev.muster.crdt.keyspace.CrdtStore;
+import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.membership.Subscription;
 import java.time.Duration;
@@ -89,7 +90,8 @@ final class PresenceTopic implements Presence {
                 ? 0
                 : CrdtStore.requireValidDuration("grace", grace).toNanos();
         PresenceListener presenceListener = new PresenceListener(this, graceNanos, listener);
-        CoalescingNotifier notifier = topics.handleContext().newNotifier(interval, presenceListener);
+        HandleContext context = topics.handleContext();
+        CoalescingNotifier notifier = context.newNotifier(interval, context.reportingEnd(listener, presenceListener));
         listeners.add(notifier);
         slot.addListener(notifier);
         return () -> {

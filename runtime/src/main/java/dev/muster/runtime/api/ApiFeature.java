@@ -10,6 +10,7 @@ import dev.muster.runtime.feature.MetricList;
 import dev.muster.runtime.feature.NodeFeature;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
+import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.tls.ServerCertificates;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
@@ -74,8 +75,11 @@ public final class ApiFeature implements NodeFeature {
         ApiSettings settings = started.settings();
         requireOwnPort(settings.port(), node.settings());
         ServerCertificates tls = ServerCertificates.startForApi(node.system().classicSystem());
-        ApiServer server =
-                new ApiServer(started, tls == null ? null : tls::createEngine, NodeThreads.of(node.system()));
+        ApiServer server = new ApiServer(
+                started,
+                tls == null ? null : tls::createEngine,
+                NodeThreads.of(node.system()),
+                NodeSockets.of(node.system()));
         hooks.closeLast().accept(server);
         int port;
         try {

@@ -3,6 +3,7 @@ package dev.muster.runtime.api;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.http.HttpServer;
 import dev.muster.runtime.http.HttpService;
+import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.Quota;
 import dev.muster.runtime.http.Refusal;
 import dev.muster.runtime.http.RequestHead;
@@ -40,7 +41,8 @@ public final class ApiServer implements HttpService, AutoCloseable {
      *
      * @param tls creates the engine for each connection; null for plain HTTP
      */
-    public ApiServer(ApiDispatcher dispatcher, @Nullable Supplier<SSLEngine> tls, NodeThreads threads) {
+    public ApiServer(
+            ApiDispatcher dispatcher, @Nullable Supplier<SSLEngine> tls, NodeThreads threads, NodeSockets sockets) {
         ApiSettings.Server limits = dispatcher.settings().server();
         Duration keepAlive = Collections.min(List.of(MAX_KEEP_ALIVE_INTERVAL, limits.idleTimeout()));
         this.dispatcher = dispatcher;
@@ -56,7 +58,7 @@ public final class ApiServer implements HttpService, AutoCloseable {
                 /* acceptsBareLineFeeds= */ false,
                 dispatcher.settings().sockets(),
                 ServerSettings.PING_INTERVAL);
-        this.server = new HttpServer(settings, this, dispatcher.memory(), tls);
+        this.server = new HttpServer(settings, this, dispatcher.memory(), sockets, tls);
     }
 
     /**

@@ -71,7 +71,7 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
     private static final long NO_LIMIT = Long.MAX_VALUE;
 
     /** Netty copies what it is given to direct memory, so a large body is written in parts. */
-    private static final int SLICE_BYTES = 64 << 10;
+    static final int SLICE_BYTES = 64 << 10;
 
     /** The limit on connections bounds heads of up to this cost. The rest is charged to the memory budget. */
     private static final int UNCHARGED_HEAD_COST = 12 << 10;
@@ -246,11 +246,8 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
 
     private void serve(RequestHead request, byte[] content) {
         HttpService service = server.service();
-        boolean isUpgrade = SocketHandshake.isUpgrade(request, service.socketPath());
-        Map<String, String> siteHeaders =
-                isUpgrade || SocketHandshake.asksForOffer(request) ? server.admitToSocket(request) : null;
-        if (isUpgrade) {
-            if (siteHeaders == null || isOverLimit) {
+        if (SocketHandshake.isUpgrade(request, service.socketPath())) {
+            if (isOverLimit || !server.offers().admitsHandshake(request)) {
                 throw Refusal.noSocket();
             }
             upgrade(request);
@@ -260,11 +257,11 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
         ConnectionResponder created = new ConnectionResponder(this, server, /* isOnSocket= */ false);
         responder = created;
         enter(State.HANDLING);
-        if (siteHeaders == null) {
+        Response offer = server.offers().offerFor(request);
+        if (offer == null) {
             service.serve(request, content, created);
         } else {
-            String ticket = server.tickets().issue(request, System.nanoTime());
-            created.send(SocketHandshake.offer(request, service.socketPath(), ticket, siteHeaders));
+            created.send(offer);
         }
     }
 
@@ -301,7 +298,7 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
 
     void refuse(Refusal refusal) {
         LOG.debug("Refused a request from [{}]: {}", channel.remoteAddress(), refusal.getMessage());
-        Response response = server.service().refuse(refusal, head);
+        Response response = refusal.complete(server.service().refuse(refusal, head));
         releaseInput();
         isLastRequest = true;
         respond(response, () -> {});

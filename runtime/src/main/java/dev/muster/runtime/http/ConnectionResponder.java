@@ -24,11 +24,16 @@ final class ConnectionResponder implements Responder {
 
     @Override
     public void send(Response response) {
-        send(response, /* isAwaited= */ false);
+        send(response, response.body().length, /* isAwaited= */ false);
+    }
+
+    @Override
+    public void sendShared(Response response) {
+        send(response, Math.min(response.body().length, Connection.SLICE_BYTES), /* isAwaited= */ false);
     }
 
     /** Charges the body before it is queued, so that responses cannot pile up in front of the event loop. */
-    private void send(Response response, boolean isAwaited) {
+    private void send(Response response, int bytes, boolean isAwaited) {
         if (hasResponded.getAndSet(true) || ended.isDone()) {
             return;
         }
@@ -38,9 +43,8 @@ final class ConnectionResponder implements Responder {
             queued.set(null); // A busy event loop may not get to it for a while.
             execute(() -> connection.disconnect("its unread response takes memory that others need"));
         };
-        UnsentResponses.Charge charge = isAwaited
-                ? unsent.chargeSparingReader(response.body().length, drop)
-                : unsent.charge(null, response.body().length, drop);
+        UnsentResponses.Charge charge =
+                isAwaited ? unsent.chargeSparingReader(bytes, drop) : unsent.charge(null, bytes, drop);
         Object unused = ended.whenComplete((done, failure) -> charge.release());
         execute(() -> {
             Response kept = queued.getAndSet(null);
@@ -52,7 +56,7 @@ final class ConnectionResponder implements Responder {
 
     @Override
     public void sendAndWait(Response response) {
-        send(response, /* isAwaited= */ true);
+        send(response, response.body().length, /* isAwaited= */ true);
         try {
             ended.get();
         } catch (InterruptedException e) {

@@ -25,7 +25,6 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +52,7 @@ public final class HttpServer implements AutoCloseable {
     private final HttpService service;
     private final HttpMemory memory;
     private final @Nullable Supplier<SSLEngine> tls;
-    private final OfferTickets tickets = new OfferTickets();
+    private final SocketOffers offers;
     private final Quota admitted = new Quota();
     private final Quota excess = new Quota();
     private final Map<Channel, Client> connections = new ConcurrentHashMap<>();
@@ -63,7 +62,6 @@ public final class HttpServer implements AutoCloseable {
     private volatile @Nullable EventLoopGroup eventLoops;
     private volatile @Nullable Channel listener;
     private volatile long lastRequestNanos = System.nanoTime() - QUIET_PERIOD.toNanos();
-    private final AtomicBoolean hasLoggedProxy = new AtomicBoolean();
 
     /** An HTTP connection or a WebSocket. */
     interface Client {
@@ -81,7 +79,12 @@ public final class HttpServer implements AutoCloseable {
      * @param tls creates the engine for each connection; null for plain HTTP
      */
     public HttpServer(
-            ServerSettings settings, HttpService service, HttpMemory memory, @Nullable Supplier<SSLEngine> tls) {
+            ServerSettings settings,
+            HttpService service,
+            HttpMemory memory,
+            NodeSockets sockets,
+            @Nullable Supplier<SSLEngine> tls) {
+        this.offers = new SocketOffers(settings.sockets(), service, sockets, () -> keepsAlive);
         this.settings = settings;
         this.service = service;
         this.memory = memory;
@@ -152,18 +155,6 @@ public final class HttpServer implements AutoCloseable {
         }
     }
 
-    /** Returns the CORS headers for a client that may open a WebSocket now, and otherwise null. */
-    @Nullable
-    Map<String, String> admitToSocket(RequestHead request) {
-        if (settings.sockets().allows(request)) {
-            return keepsAlive ? service.admitToSocket(request) : null;
-        } else if (settings.sockets() == SocketPolicy.DIRECT && !hasLoggedProxy.getAndSet(true)) {
-            LOG.info("Pages behind a proxy use one connection for each stream. If the proxy does not protect single"
-                    + " paths, set muster.web-sockets = on to give each page one WebSocket");
-        }
-        return null;
-    }
-
     static void execute(Channel channel, Runnable task) {
         try {
             channel.eventLoop().execute(task);
@@ -193,8 +184,8 @@ public final class HttpServer implements AutoCloseable {
         }
     }
 
-    OfferTickets tickets() {
-        return tickets;
+    SocketOffers offers() {
+        return offers;
     }
 
     ServerSettings settings() {

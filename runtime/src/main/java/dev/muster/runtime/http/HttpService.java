@@ -24,7 +24,7 @@ public interface HttpService {
     /** Returns the path at which a page opens its WebSocket. */
     String socketPath();
 
-    /** Returns the CORS headers for a client that may use a WebSocket, or null if its host or origin is refused. */
+    /** Returns the CORS headers for a client that may use a WebSocket, or null if its host, origin or path may not. */
     @Nullable
     Map<String, String> admitToSocket(RequestHead head);
 }

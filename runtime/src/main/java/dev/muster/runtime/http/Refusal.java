@@ -1,5 +1,8 @@
 package dev.muster.runtime.http;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
+
 /** The refusal of a request that has not been read completely. Its message is safe to send to the client. */
 @SuppressWarnings("serial") // Never serialized.
 public final class Refusal extends RuntimeException {
@@ -15,10 +18,16 @@ public final class Refusal extends RuntimeException {
     }
 
     private final Reason reason;
+    private final Map<String, String> headers;
 
     private Refusal(Reason reason, String detail) {
+        this(reason, detail, Map.of());
+    }
+
+    private Refusal(Reason reason, String detail, Map<String, String> headers) {
         super(detail, null, false, false);
         this.reason = reason;
+        this.headers = headers;
     }
 
     public static Refusal bodyTooLarge(int maxBytes) {
@@ -38,6 +47,13 @@ public final class Refusal extends RuntimeException {
                 Reason.NO_SOCKET, "This node offers no WebSocket to this origin or proxy; see muster.web-sockets.");
     }
 
+    static Refusal invalidHandshake() {
+        return new Refusal(
+                Reason.MALFORMED,
+                "A WebSocket needs Connection: Upgrade, Sec-WebSocket-Version 13 and a Sec-WebSocket-Key.",
+                Map.of("Sec-WebSocket-Version", SocketHandshake.VERSION));
+    }
+
     static Refusal malformed(String detail) {
         return new Refusal(Reason.MALFORMED, detail);
     }
@@ -54,5 +70,12 @@ public final class Refusal extends RuntimeException {
 
     public Reason reason() {
         return reason;
+    }
+
+    /** Adds the headers that the protocol requires for this refusal. */
+    Response complete(Response response) {
+        Map<String, String> all = new LinkedHashMap<>(response.headers());
+        all.putAll(headers);
+        return new Response(response.status(), all, response.body());
     }
 }

@@ -15,6 +15,11 @@ public interface Responder {
         send(response);
     }
 
+    /** Sends a response whose body stays in memory anyway, so that only the part being written is charged. */
+    default void sendShared(Response response) {
+        send(response);
+    }
+
     /**
      * Sends status 200 with headers, and returns the sink for a body of unknown length.
      *

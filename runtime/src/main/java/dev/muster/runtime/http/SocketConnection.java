@@ -12,6 +12,7 @@ import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.Utf8FrameValidator;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
@@ -74,6 +75,7 @@ final class SocketConnection extends ChannelInboundHandlerAdapter implements Htt
                 .addLast(
                         new WebSocket13FrameEncoder(false),
                         new WebSocket13FrameDecoder(true, false, MAX_MESSAGE_BYTES),
+                        new Utf8FrameValidator(),
                         this);
         long intervalNanos = server.settings().pingInterval().toNanos();
         Future<?> timer = channel.eventLoop()
@@ -154,23 +156,19 @@ final class SocketConnection extends ChannelInboundHandlerAdapter implements Htt
         server.onRequest();
         Exchange exchange = new Exchange(message.id());
         open.put(message.id(), exchange);
-        RequestHead request = message.toHead(handshake);
         if (open.size() > MAX_OPEN_REQUESTS) {
             exchange.responder.send(new Response(429, Map.of("Retry-After", "1"), NOTHING));
-        } else if (!mayCarry(request)) {
-            exchange.responder.send(Response.USE_HTTP);
-        } else {
-            server.service().serve(request, message.body(), exchange.responder);
+            return;
         }
-    }
-
-    private boolean mayCarry(RequestHead request) {
-        if (server.settings().sockets() != SocketPolicy.ON) {
-            return server.tickets().isValid(request, System.nanoTime());
-        }
-        return request.header(SocketMessage.COOKIES_HEADER)
-                .map(SocketHandshake.cookiesOf(handshake)::equals)
-                .orElse(true);
+        server.offers()
+                .resolve(message, handshake)
+                .thenAccept(request -> execute(() -> {
+                    if (request.isEmpty()) {
+                        exchange.responder.send(Response.USE_HTTP);
+                    } else if (!exchange.responder.ended().isDone()) {
+                        server.service().serve(request.get(), message.body(), exchange.responder);
+                    }
+                }));
     }
 
     @Override

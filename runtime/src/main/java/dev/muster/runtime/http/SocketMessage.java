@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 record SocketMessage(int id, String method, String target, Map<String, String> headers, byte[] body) {
     static final String CANCEL = "CANCEL";
 
-    /** The digest of the cookies that the request would have had over HTTP. */
+    /** The digest of the cookies that the page has last sent over HTTP, as far as it knows. */
     static final String COOKIES_HEADER = "Muster-Cookies";
 
     /** A message may set no other, because a proxy cannot remove one that the application trusts. */
@@ -34,7 +34,7 @@ record SocketMessage(int id, String method, String target, Map<String, String> h
             "Idempotency-Key",
             "Last-Event-ID",
             COOKIES_HEADER,
-            OfferTickets.HEADER,
+            SocketTickets.HEADER,
             RetryAge.HEADER,
             "Muster-Timeout-Ms",
             "traceparent",

@@ -6,12 +6,13 @@ import java.util.Locale;
 
 /** For which clients a server offers a WebSocket; the values of {@code muster.web-sockets}. */
 public enum SocketPolicy {
+    /** Also for calls, which carry no {@linkplain SocketTickets ticket}, so that a proxy's rules for paths miss them. */
     ON,
 
-    /**
-     * Not for clients behind a proxy, whose rules for paths would not apply to the requests inside a socket. Not every
-     * proxy reveals itself, so each request also needs a {@linkplain OfferTickets ticket}.
-     */
+    /** For all clients, but only for requests that have first come over HTTP. */
+    STREAMS,
+
+    /** Like {@link #STREAMS}, but not for clients behind a proxy, which may not pass a socket. */
     DIRECT,
 
     OFF;
@@ -25,13 +26,18 @@ public enum SocketPolicy {
         String text = config.getString("muster.web-sockets");
         return switch (text.toLowerCase(Locale.ROOT)) {
             case "on", "true", "yes", "1" -> ON;
+            case "streams" -> STREAMS;
             case "direct" -> DIRECT;
             case "off", "false", "no", "0" -> OFF;
-            default -> throw new IllegalArgumentException("muster.web-sockets must be on, direct or off, was " + text);
+            default ->
+                throw new IllegalArgumentException(
+                        "muster.web-sockets must be on, streams, direct or off, was " + text);
         };
     }
 
     boolean allows(RequestHead request) {
-        return this == ON || (this == DIRECT && PROXY_HEADERS.stream().noneMatch(request.headers()::containsKey));
+        return this == ON
+                || this == STREAMS
+                || (this == DIRECT && PROXY_HEADERS.stream().noneMatch(request.headers()::containsKey));
     }
 }

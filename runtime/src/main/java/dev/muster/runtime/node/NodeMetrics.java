@@ -377,6 +377,11 @@ public final class NodeMetrics {
                 "muster_event_stream_cut_off_total",
                 "Event stream clients disconnected because they stopped reading.",
                 pages.cutOffStreamCount());
+        add(
+                "muster_event_stream_fallbacks_total",
+                "Streams of pages that used HTTP instead of a WebSocket.",
+                "reason",
+                pages.socketFallbacks());
     }
 
     private static double toSeconds(Duration duration) {

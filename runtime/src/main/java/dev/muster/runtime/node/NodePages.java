@@ -10,6 +10,7 @@ import dev.muster.runtime.console.ConsoleRoutes;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Metric;
+import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.tls.ServerCertificates;
@@ -23,6 +24,7 @@ import dev.muster.runtime.web.WebToken;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +41,8 @@ public final class NodePages {
     private final Supplier<List<Metric>> metrics;
     private final WebToken token;
     private final int maxStreams;
-    private final SocketPolicy sockets;
+    private final SocketPolicy socketPolicy;
+    private final NodeSockets sockets;
     private volatile @Nullable Routes routes;
     private volatile @Nullable WebServer server;
 
@@ -62,13 +65,14 @@ public final class NodePages {
         this.closeAfterLeaving = closeAfterLeaving;
         this.applicationRoutes = applicationRoutes;
         this.metrics = metrics;
+        this.sockets = NodeSockets.of(node.system());
         Config config = node.system().settings().config();
         this.maxStreams = config.getInt("muster.web-max-streams");
         try {
             if (maxStreams < 1) {
                 throw new IllegalArgumentException("muster.web-max-streams must be positive, was " + maxStreams);
             }
-            this.sockets = SocketPolicy.read(config);
+            this.socketPolicy = SocketPolicy.read(config);
             this.token = WebToken.fromFile(config.getString("muster.web-token-file"));
         } catch (IllegalArgumentException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
@@ -87,6 +91,7 @@ public final class NodePages {
                 settings.port(),
                 settings.names(),
                 getOrCreateRoutes(),
+                socketPolicy,
                 sockets,
                 tls == null ? null : tls::createEngine);
         server = started;
@@ -120,6 +125,10 @@ public final class NodePages {
     long cutOffStreamCount() {
         Routes built = routes;
         return built == null ? 0 : built.cutOffStreamCount();
+    }
+
+    Map<String, Long> socketFallbacks() {
+        return sockets.fallbacksByReason();
     }
 
     List<EventStream> eventStreams() {

@@ -62,7 +62,7 @@ public final class EventEncoding {
     }
 
     private ServerSentEvent toEvent(Object element) {
-        if (element == PresenceSubscription.Renewal.DUE) {
+        if (element == SharedSubscription.Renewal.DUE) {
             return new ServerSentEvent(null, "renew", "{}", Duration.ZERO);
         }
         if (!(element instanceof Update<?> update)) {

@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.address.HostName;
+import dev.muster.membership.wire.Unicode;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -84,6 +85,11 @@ record HostPolicy(HostName host, List<HostName> names) {
         String peers = host.isLoopback() ? "http://127.0.0.1:* http://localhost:* " + bound : bound;
         return "default-src 'self'; connect-src 'self' " + peers + " " + peers.replace("http:", "ws:")
                 + "; frame-src 'self' " + peers + "; " + COMMON_DIRECTIVES;
+    }
+
+    /** Returns as much of a header as an error message needs. */
+    static String quote(String header) {
+        return Unicode.abbreviate(header, 300);
     }
 
     private static HostName parseHostHeader(String hostHeader) {

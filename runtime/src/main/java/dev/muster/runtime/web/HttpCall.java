@@ -5,11 +5,13 @@ import dev.muster.runtime.http.Responder;
 import dev.muster.runtime.http.Response;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.runtime.memory.RequestBodies;
+import dev.muster.sharding.foundation.json.FailureProblem;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -42,7 +44,7 @@ final class HttpCall {
     private final Responder responder;
     private Routes.@Nullable Match match;
     private @Nullable WebRequest request;
-    private boolean hasHandlerRun;
+    private volatile boolean hasHandlerRun;
 
     HttpCall(RequestHead head, Routes routes, SiteHeaders site, Responder responder) {
         this.head = head;
@@ -62,8 +64,9 @@ final class HttpCall {
             if (!site.isFromAllowedOrigin(head)) {
                 send(WebResponse.problem(
                         403,
-                        "this node rejects requests from pages of another site; if the site is "
-                                + "yours, add its name to muster.web-names"));
+                        "this node rejects requests from pages of another site, here ["
+                                + HostPolicy.quote(head.header("Origin").orElse(""))
+                                + "]; if the site is yours, add its name to muster.web-names"));
             } else if (isPreflight() && !found.allowedMethods().isEmpty()) {
                 send(preflightResponse(found));
             } else if (found.route() == null) {
@@ -155,6 +158,16 @@ final class HttpCall {
         return token == null ? null : () -> token.findRejection(authorization).isEmpty();
     }
 
+    boolean isAsync() {
+        return route().kind() == Routes.Kind.ASYNC;
+    }
+
+    /** Returns the method and the path. */
+    @Override
+    public String toString() {
+        return head.toString();
+    }
+
     boolean isForOperators() {
         return route().isForOperators();
     }
@@ -165,20 +178,51 @@ final class HttpCall {
         return head.method().equals("GET") ? route().stream() : null;
     }
 
-    /** Runs the handler, which may block, and sends its response. */
+    /** Runs a handler that does not return a stage, and sends its response. Both may block. */
     void respond() {
-        WebRequest parsed = Objects.requireNonNull(request);
+        runHandler()
+                .handle((response, failure) -> {
+                    finish(response, failure);
+                    return true;
+                })
+                .join();
+    }
+
+    /** Runs the handler, which may block. Whatever it throws fails the result, which the caller may complete too. */
+    CompletableFuture<@Nullable WebResponse> runHandler() {
         hasHandlerRun = true;
-        WebResponse response;
+        CompletableFuture<@Nullable WebResponse> result = new CompletableFuture<>();
         try {
-            response = Objects.requireNonNull(route().handler().handle(parsed), "the handler returned null");
+            Object unused = Objects.requireNonNull(
+                            route().handler().handle(Objects.requireNonNull(request)), "the handler returned null")
+                    .whenComplete((response, failure) -> {
+                        if (failure == null) {
+                            result.complete(response);
+                        } else {
+                            result.completeExceptionally(FailureProblem.unwrap(failure));
+                        }
+                    });
         } catch (Throwable thrown) {
-            sendFailure(thrown, parsed);
+            result.completeExceptionally(thrown);
+        }
+        return result;
+    }
+
+    /** Sends the outcome of the handler. This may block. */
+    void finish(@Nullable WebResponse response, @Nullable Throwable failure) {
+        if (response == null) {
+            sendFailure(
+                    failure == null ? new NullPointerException("the handler returned null") : failure,
+                    Objects.requireNonNull(request));
             return;
         }
-        // Quick routes share their threads with the health checks.
-        boolean isAwaited = response.body().length > MAX_UNAWAITED_BYTES && !route().isQuick();
-        send(response, isAwaited ? responder::sendAndWait : responder::send);
+        boolean isLarge = response.body().length > MAX_UNAWAITED_BYTES;
+        Consumer<Response> sender = switch (route().kind()) {
+            case BLOCKING -> isLarge ? responder::sendAndWait : responder::send;
+            case FILE -> responder::sendShared;
+            case ASYNC, PROBE, STREAM -> responder::send;
+        };
+        send(route().withPolicy(response), sender);
     }
 
     /** Runs the route, which may block. Returns null if the client has gone or has been refused. */

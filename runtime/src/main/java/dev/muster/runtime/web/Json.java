@@ -6,17 +6,33 @@ import com.fasterxml.jackson.core.SerializableString;
 import com.fasterxml.jackson.core.io.CharacterEscapes;
 import com.fasterxml.jackson.core.io.SerializedString;
 import dev.muster.sharding.bridge.ValueCodec;
+import dev.muster.sharding.foundation.codec.TypeCodec;
+import dev.muster.sharding.foundation.json.InvalidJsonException;
+import dev.muster.sharding.foundation.json.JsonCodec;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Writes JSON for the handlers of routes. */
+/** Reads and writes JSON for the handlers of routes. */
 public final class Json {
     /** Uses only Jackson's streaming API, so that a readiness probe does not have to load an {@code ObjectMapper}. */
     private static final JsonFactory FACTORY = new JsonFactory().setCharacterEscapes(new Escapes());
+
+    private static final ClassValue<JsonCodec> CODECS = new ClassValue<>() {
+        @Override
+        protected JsonCodec computeValue(Class<?> type) {
+            try {
+                return new JsonCodec(TypeCodec.of(type));
+            } catch (IllegalArgumentException unsupported) { // It is not the fault of the client.
+                throw new IllegalStateException(
+                        "cannot read " + type.getName() + " from JSON: " + unsupported.getMessage(), unsupported);
+            }
+        }
+    };
 
     /** Writes one JSON value, or the fields of one object. */
     @FunctionalInterface
@@ -28,13 +44,30 @@ public final class Json {
 
     /**
      * Returns a value as one line of JSON, in the form that {@link ServerSentEvents} sends. The value can be anything
-     * that Muster can store, or a {@link dev.muster.runtime.ViewPage}.
+     * that Muster can store, or a {@link dev.muster.runtime.ViewPage}. Null, which is the reply of type {@code Void},
+     * becomes {@code null}.
      *
      * @throws UncheckedIOException if the value cannot be written
      */
-    public static String of(Object value) {
-        Objects.requireNonNull(value, "value");
-        return write(json -> ValueCodec.writeJson(json, value));
+    public static String of(@Nullable Object value) {
+        return value == null ? "null" : write(json -> ValueCodec.writeJson(json, value));
+    }
+
+    /**
+     * Reads a value, such as the body of a request, with the mapping and the limits of the HTTP API.
+     *
+     * @param type anything that Muster can store
+     * @throws IllegalArgumentException if the text is not a value of the type. The message names the field, and a route
+     *     sends it with status 400
+     * @throws IllegalStateException if the type is not supported
+     */
+    public static <T> T parse(String text, Class<T> type) {
+        JsonCodec codec = CODECS.get(type);
+        try {
+            return type.cast(codec.readStrictly(text.getBytes(StandardCharsets.UTF_8)));
+        } catch (InvalidJsonException invalid) {
+            throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        }
     }
 
     /**

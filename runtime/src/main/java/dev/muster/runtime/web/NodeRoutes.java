@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.memory.HttpMemory;
 import java.io.IOException;
@@ -28,10 +29,11 @@ public final class NodeRoutes {
             int port,
             List<String> names,
             Routes routes,
-            SocketPolicy sockets,
+            SocketPolicy policy,
+            NodeSockets sockets,
             @Nullable Supplier<SSLEngine> tls)
             throws IOException {
-        return new WebServer(host, port, names, routes, WebServer.settingsFor(routes, sockets), tls);
+        return new WebServer(host, port, names, routes, WebServer.settingsFor(routes, policy), sockets, tls);
     }
 
     /**
@@ -40,6 +42,12 @@ public final class NodeRoutes {
      */
     public static Routes forOperators(Routes routes) {
         return routes.forOperators();
+    }
+
+    /** Returns the detail of the response to a request whose {@code Host} header is not accepted. */
+    public static String describeRefusedHost(String header) {
+        return "this node does not accept the host name [" + HostPolicy.quote(header)
+                + "]; use its address, or add the name to muster.web-names. If that is the name of an upstream, let the proxy forward the Host header";
     }
 
     /** Ends the event streams of a server and refuses new ones, but keeps its port open. */

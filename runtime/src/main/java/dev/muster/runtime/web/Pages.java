@@ -46,6 +46,9 @@ public final class Pages implements AutoCloseable {
     /** Not those of a node, because a server may run without one, and reports its state after it has stopped. */
     private final NodeThreads threads = NodeThreads.standalone("muster-web");
 
+    private final AsyncRequests asyncRequests =
+            new AsyncRequests(threads, AsyncRequests.MAX_PENDING, AsyncRequests.TIMEOUT);
+
     private final AtomicBoolean isSampling = new AtomicBoolean();
 
     /** Uses at most one thread per stream that has clients, so that a slow snapshot does not delay other streams. */
@@ -86,7 +89,8 @@ public final class Pages implements AutoCloseable {
     }
 
     /**
-     * Handles one request like {@link #serve}, but does not wait for the end of an event stream. Other threads respond
+     * Handles one request like {@link #serve}, but does not wait for the end of an event stream, or for the stage of an
+     * {@link AsyncHandler}. Other threads respond
      * to the exchange, so it must stay usable until the result completes.
      *
      * @return a stage that completes when the response has ended, whether or not the client has received all of it
@@ -105,6 +109,9 @@ public final class Pages implements AutoCloseable {
             StreamRoute stream = call.stream();
             if (stream != null) {
                 return streams.accept(call, stream, isCallerBlocked);
+            } else if (call.isAsync()) {
+                asyncRequests.start(call);
+                return ended;
             }
             call.respond();
         }
@@ -169,6 +176,10 @@ public final class Pages implements AutoCloseable {
         return streams;
     }
 
+    AsyncRequests asyncRequests() {
+        return asyncRequests;
+    }
+
     NodeThreads threads() {
         return threads;
     }
@@ -178,6 +189,7 @@ public final class Pages implements AutoCloseable {
     public void close() {
         streams.close();
         samplers.shutdownNow();
+        asyncRequests.close();
         threads.close();
     }
 }

@@ -1,81 +1,72 @@
 package dev.muster.runtime.web;
 
+import dev.muster.crdt.Element;
 import dev.muster.crdt.Presence;
+import dev.muster.crdt.causal.Key;
 import dev.muster.membership.Subscription;
+import dev.muster.membership.marker.GuardedBy;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one subscription to a presence topic that all its streams on this node share. It exists while any of them is
- * open. All streams get the same list object, so it is encoded once.
+ * A source of the members of a presence topic, as whole lists or as diffs. A list is built only if a client needs it.
  *
- * <p>The list is built from the diffs, not from {@link Presence#list}. That method could return a session which leaves
- * again before the next diff, and then no diff would report that it left.
+ * <p>The members are taken from the diffs, not from {@link Presence#list}. That method could return a session which
+ * leaves again before the next diff, and then no diff would report that it left.
  */
-final class PresenceRoom {
-    /** The minimum time between two lists, so that a burst of joins does not send every client one list per join. */
-    static final Duration INTERVAL = Duration.ofMillis(250);
-
-    private static final Map<Presence, PresenceRoom> OPEN_ROOMS = new ConcurrentHashMap<>();
+final class PresenceRoom extends SharedSource<Presence.Diff> {
+    /** Eight seconds of changes. A client that is further behind gets the whole list. */
+    static final int KEPT_DIFFS = 32;
 
     /** A key and the metadata of each of its sessions. The components are the JSON that a page gets. */
     record Member(String key, List<Map<String, String>> sessions) {}
 
-    record Snapshot(long version, List<Member> members, Set<String> sessionIds) {}
+    /** The new state of each key that has changed. With {@code reset}, all other keys have left. */
+    record Changes(boolean reset, List<Member> members, List<String> left) {}
 
-    private final Presence topic;
-    private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
+    record Of(Presence topic, boolean sendsDiffs) implements Key {
+        @Override
+        public SharedSource<?> newSource() {
+            return new PresenceRoom(this);
+        }
+    }
 
-    /** The metadata by key and session ID. Used only by {@link #onDiff}, whose calls are serial. */
+    private final Of room;
+
+    /** The metadata by key and session ID. */
+    @GuardedBy("this")
     private final Map<String, Map<String, Map<String, String>>> sessionsByKey = new TreeMap<>();
 
-    private volatile Snapshot snapshot = new Snapshot(0, List.of(), Set.of());
+    @GuardedBy("this")
+    private final Map<Long, Element> recentDiffs = new HashMap<>();
 
-    /** Guarded by this room's entry in {@link #OPEN_ROOMS}. */
-    private @Nullable Subscription subscription;
+    @GuardedBy("this")
+    private long version;
 
-    private PresenceRoom(Presence topic) {
-        this.topic = topic;
+    @GuardedBy("this")
+    private @Nullable Element whole;
+
+    private PresenceRoom(Of room) {
+        this.room = room;
     }
 
-    /** Returns the topic's room, which runs the listener after each new snapshot. The listener must not throw. */
-    static PresenceRoom addListener(Presence topic, Runnable listener) {
-        return OPEN_ROOMS.compute(topic, (unused, open) -> {
-            PresenceRoom room = open;
-            if (room == null) {
-                room = new PresenceRoom(topic);
-                room.subscription = topic.subscribe(Duration.ZERO, INTERVAL, room::onDiff);
-            }
-            room.listeners.add(listener);
-            return room;
-        });
+    @Override
+    Subscription subscribe() {
+        return room.topic().subscribe(Duration.ZERO, INTERVAL, this);
     }
 
-    void removeListener(Runnable listener) {
-        OPEN_ROOMS.compute(topic, (unused, open) -> {
-            listeners.remove(listener);
-            if (!listeners.isEmpty()) {
-                return this;
-            }
-            Objects.requireNonNull(subscription).close();
-            return null;
-        });
-    }
-
-    Snapshot snapshot() {
-        return snapshot;
-    }
-
-    private void onDiff(Presence.Diff diff) {
+    @Override
+    synchronized boolean update(Presence.Diff diff) {
+        Set<String> changedKeys = new TreeSet<>();
         for (Presence.Change left : diff.left()) {
+            changedKeys.add(left.entry().key());
             sessionsByKey.computeIfPresent(left.entry().key(), (key, sessions) -> {
                 sessions.remove(left.entry().session());
                 return sessions.isEmpty() ? null : sessions;
@@ -83,15 +74,50 @@ final class PresenceRoom {
         }
         for (Presence.Change joined : diff.joined()) {
             Presence.Entry entry = joined.entry();
+            changedKeys.add(entry.key());
             sessionsByKey.computeIfAbsent(entry.key(), key -> new TreeMap<>()).put(entry.session(), entry.metadata());
         }
+        version++;
+        whole = null;
+        if (room.sendsDiffs() && version > 1) {
+            List<Member> members = membersOf(changedKeys);
+            changedKeys.removeIf(sessionsByKey::containsKey);
+            recentDiffs.put(version, new Element(version, new Changes(false, members, List.copyOf(changedKeys))));
+            recentDiffs.remove(version - KEPT_DIFFS);
+        }
+        return true;
+    }
+
+    @Override
+    synchronized @Nullable Element next(long clientVersion, Presence.@Nullable Entry ownSession) {
+        if (clientVersion == version || (ownSession != null && !contains(ownSession))) {
+            return null;
+        }
+        Element diff = recentDiffs.get(clientVersion + 1);
+        if (diff != null) {
+            return diff;
+        }
+        if (whole == null) {
+            List<Member> members = membersOf(sessionsByKey.keySet());
+            whole = new Element(version, room.sendsDiffs() ? new Changes(true, members, List.of()) : members);
+        }
+        return whole;
+    }
+
+    @GuardedBy("this")
+    private boolean contains(Presence.Entry entry) {
+        return sessionsByKey.getOrDefault(entry.key(), Map.of()).containsKey(entry.session());
+    }
+
+    @GuardedBy("this")
+    private List<Member> membersOf(Set<String> keys) {
         List<Member> members = new ArrayList<>();
-        Set<String> sessionIds = new HashSet<>();
-        sessionsByKey.forEach((key, sessions) -> {
-            members.add(new Member(key, List.copyOf(sessions.values())));
-            sessionIds.addAll(sessions.keySet());
-        });
-        snapshot = new Snapshot(snapshot.version() + 1, members, sessionIds);
-        listeners.forEach(Runnable::run);
+        for (String key : keys) {
+            Map<String, Map<String, String>> sessions = sessionsByKey.get(key);
+            if (sessions != null) {
+                members.add(new Member(key, List.copyOf(sessions.values())));
+            }
+        }
+        return members;
     }
 }

@@ -1,7 +1,7 @@
 package dev.muster.runtime.web;
 
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RetryStream {
     public static final String MEDIA_TYPE = "text/event-stream";
+
+    /** The page's script adds a parameter, which concerns its WebSocket. */
+    private static final Pattern ONLY_EVENTS =
+            Pattern.compile(MEDIA_TYPE + "(; muster-[a-z]+=[a-z0-9]+)?", Pattern.CASE_INSENSITIVE);
 
     private RetryStream() {}
 
@@ -30,11 +34,7 @@ public final class RetryStream {
     }
 
     private static boolean isReconnecting(@Nullable String accept) {
-        return accept != null
-                && accept.strip()
-                        .toLowerCase(Locale.ROOT)
-                        .replace("; muster-socket=1", "")
-                        .equals(MEDIA_TYPE);
+        return accept != null && ONLY_EVENTS.matcher(accept.strip()).matches();
     }
 
     /** Returns the body, with a random time to wait. */

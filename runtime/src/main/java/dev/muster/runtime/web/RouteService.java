@@ -36,6 +36,7 @@ final class RouteService implements HttpService {
     private final HostPolicy policy;
     private final SiteHeaders site;
     private final OpenStreams streams;
+    private final AsyncRequests asyncRequests;
     private final ThreadPoolExecutor handlers;
     private final ThreadPoolExecutor operatorHandlers;
     private final AdaptivePool quickHandlers;
@@ -48,6 +49,7 @@ final class RouteService implements HttpService {
         this.policy = policy;
         this.site = new SiteHeaders(policy.contentSecurityPolicy(), policy.names());
         this.streams = pages.streams();
+        this.asyncRequests = pages.asyncRequests();
         NodeThreads threads = pages.threads();
         this.handlers = threads.newFixedPool(threads.named("muster-web-handler"), HANDLER_THREADS, MAX_QUEUED_REQUESTS);
         this.operatorHandlers =
@@ -71,9 +73,17 @@ final class RouteService implements HttpService {
 
     @Override
     public @Nullable Map<String, String> admitToSocket(RequestHead head) {
-        return policy.allowsHost(head.header("Host").orElse(null)) && site.isFromAllowedOrigin(head)
+        return (head.rawPath().equals(socketPath()) || isForSockets(head))
+                        && policy.allowsHost(head.header("Host").orElse(null))
+                        && site.isFromAllowedOrigin(head)
                 ? site.finish(WebResponse.noContent(), head).headers()
                 : null;
+    }
+
+    /** A proxy may send any other path elsewhere, or block it. */
+    private boolean isForSockets(RequestHead head) {
+        Routes.Route found = findRoute(head);
+        return found != null && !found.isForOperators();
     }
 
     private Routes.@Nullable Route findRoute(RequestHead head) {
@@ -101,15 +111,13 @@ final class RouteService implements HttpService {
 
     @Override
     public void serve(RequestHead head, byte[] body, Responder responder) {
-        if (responder.isOnSocket()) {
-            Routes.Route found = findRoute(head);
-            if (found == null || found.isForOperators()) { // A proxy may send it elsewhere, or block it.
-                responder.send(Response.USE_HTTP);
-                return;
-            }
+        if (responder.isOnSocket() && !isForSockets(head)) {
+            responder.send(Response.USE_HTTP);
+            return;
         }
         HttpCall call = new HttpCall(head, routes, site, responder);
-        WebResponse rejection = checkHostHeader(head);
+        // A request on a socket has the host of a handshake or an offer, which the node that got it has checked.
+        WebResponse rejection = responder.isOnSocket() ? null : checkHostHeader(head);
         if (rejection != null) {
             call.send(rejection);
             return;
@@ -121,10 +129,12 @@ final class RouteService implements HttpService {
         try {
             if (call.stream() != null && route.token() == null) {
                 handle(call); // Only queues the route.
-            } else if (route.isQuick()) {
-                quickHandlers.execute(() -> handle(call));
-            } else {
+            } else if (route.kind() == Routes.Kind.BLOCKING) {
                 enqueue(call, route.isForOperators() ? operatorHandlers : handlers);
+            } else if (route.kind() == Routes.Kind.ASYNC) {
+                startAsync(call);
+            } else {
+                quickHandlers.execute(() -> handle(call));
             }
         } catch (RejectedExecutionException e) {
             call.send(unavailable(
@@ -132,15 +142,25 @@ final class RouteService implements HttpService {
         }
     }
 
+    private void startAsync(HttpCall call) {
+        awaitWhenDraining(call.responder());
+        if (handlers.isShutdown()) {
+            call.send(unavailable("the node is closing"));
+        } else {
+            asyncRequests.start(call);
+        }
+    }
+
+    private void awaitWhenDraining(Responder responder) {
+        inProgress.add(responder);
+        Object unused = responder.ended().thenRun(() -> inProgress.remove(responder));
+    }
+
     /** A request whose client goes while it waits for a thread gives up its place, and does not run. */
     private void enqueue(HttpCall call, ThreadPoolExecutor pool) {
         Runnable task = () -> handle(call);
-        Responder responder = call.responder();
-        inProgress.add(responder);
-        Object unused = responder.ended().thenRun(() -> {
-            inProgress.remove(responder);
-            pool.remove(task);
-        });
+        awaitWhenDraining(call.responder());
+        Object unused = call.responder().ended().thenRun(() -> pool.remove(task));
         pool.execute(task);
     }
 
@@ -168,15 +188,10 @@ final class RouteService implements HttpService {
             Routes.Route route = findRoute(head);
             return route != null && route.isProbe() ? null : WebResponse.problem(400, "the request has no Host header");
         }
-        return policy.allowsHost(host)
-                ? null
-                : WebResponse.problem(
-                        403,
-                        "this node does not accept that host name; use its address, or add the name "
-                                + "to muster.web-names");
+        return policy.allowsHost(host) ? null : WebResponse.problem(403, NodeRoutes.describeRefusedHost(host));
     }
 
-    /** Refuses requests that would need a handler thread, and waits for those in progress. */
+    /** Refuses requests that would run a handler of the application, and waits for those in progress. */
     void drain(Duration timeout) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         handlers.shutdown();

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -134,9 +135,17 @@ public final class Routes {
         return route.isForOperators() ? memory.operatorBodies() : memory.bodies();
     }
 
-    /** Adds a route for GET and HEAD requests, and returns this table. The handler may block. */
+    /**
+     * Adds a route for GET and HEAD requests, and returns this table. The handler may block, but then occupies one of 16
+     * threads, so use {@link #getAsync} to wait for an entity.
+     */
     public Routes get(String path, Handler handler) {
-        return addRoute("GET", path, handler, null, false);
+        return addRoute("GET", path, Kind.BLOCKING, completed(handler), null);
+    }
+
+    /** Adds a route for GET and HEAD requests whose handler returns a stage, and returns this table. */
+    public Routes getAsync(String path, AsyncHandler handler) {
+        return addRoute("GET", path, Kind.ASYNC, handler, null);
     }
 
     /**
@@ -147,17 +156,25 @@ public final class Routes {
      * @param handler must not block
      */
     public Routes quick(String path, Handler handler) {
-        return addRoute("GET", path, handler, null, true);
+        return addRoute("GET", path, Kind.PROBE, completed(handler), null);
     }
 
-    /** Adds a route for POST requests, and returns this table. The handler may block. */
+    /**
+     * Adds a route for POST requests, and returns this table. The handler may block, but then occupies one of 16 threads,
+     * so use {@link #postAsync} to wait for an entity.
+     */
     public Routes post(String path, Handler handler) {
-        return addRoute("POST", path, handler, null, false);
+        return addRoute("POST", path, Kind.BLOCKING, completed(handler), null);
+    }
+
+    /** Adds a route for POST requests whose handler returns a stage, and returns this table. */
+    public Routes postAsync(String path, AsyncHandler handler) {
+        return addRoute("POST", path, Kind.ASYNC, handler, null);
     }
 
     /**
      * Adds a route that serves a class path resource, and returns this table. The resource is read once, by this
-     * method, and its media type is derived from its file extension.
+     * method, and its media type is derived from its file extension. Its requests never wait for other handlers.
      *
      * @param classpathResource the resource name, without a leading slash
      * @throws IllegalArgumentException if the resource does not exist
@@ -165,7 +182,8 @@ public final class Routes {
     public Routes resource(String path, String classpathResource) {
         byte[] content = readResource(classpathResource);
         String type = mediaTypeOf(classpathResource);
-        return get(path, request -> new WebResponse(200, type, content, Map.of("Cache-Control", "no-cache")));
+        WebResponse file = new WebResponse(200, type, content, Map.of("Cache-Control", "no-cache"));
+        return addRoute("GET", path, Kind.FILE, completed(request -> file), null);
     }
 
     /**
@@ -256,20 +274,29 @@ public final class Routes {
 
     /** The route's ordinary handler serves only HEAD requests. */
     private Routes addStreamRoute(String path, StreamRoute stream) {
-        return addRoute("GET", path, request -> WebResponse.of(200, RetryStream.MEDIA_TYPE, ""), stream, true);
+        return addRoute(
+                "GET",
+                path,
+                Kind.STREAM,
+                completed(request -> WebResponse.of(200, RetryStream.MEDIA_TYPE, "")),
+                stream);
     }
 
-    private Routes addRoute(
-            String method, String path, Handler handler, @Nullable StreamRoute stream, boolean isQuick) {
+    private static AsyncHandler completed(Handler handler) {
+        return request -> CompletableFuture.completedFuture(handler.handle(request));
+    }
+
+    private Routes addRoute(String method, String path, Kind kind, AsyncHandler handler, @Nullable StreamRoute stream) {
         if (!path.startsWith("/")) {
             throw new IllegalArgumentException("path must start with '/', was " + path);
         }
         Route added = new Route(
                 method,
                 List.of(path.split("/", -1)),
-                securityPolicy == null ? handler : sendingPolicy(handler, securityPolicy),
+                kind,
+                handler,
                 stream,
-                isQuick,
+                securityPolicy,
                 isForOperators,
                 needsToken ? token : null);
         if (!isForOperators) {
@@ -290,13 +317,6 @@ public final class Routes {
                 .filter(earlier -> earlier.method().equals(later.method())
                         && earlier.matchSegments(later.segments()).isPresent())
                 .findFirst();
-    }
-
-    private static Handler sendingPolicy(Handler handler, String policy) {
-        return request -> {
-            WebResponse response = Objects.requireNonNull(handler.handle(request), "the handler returned null");
-            return response.headers().containsKey(POLICY_HEADER) ? response : response.with(POLICY_HEADER, policy);
-        };
     }
 
     /** Returns the streams that {@link #events(String, Supplier)} has added to this table. */
@@ -361,21 +381,35 @@ public final class Routes {
      */
     record Match(@Nullable Route route, Map<String, String> parameters, List<String> allowedMethods) {}
 
-    /**
-     * One entry of the table. {@code isQuick} means that the handler never blocks, and {@code token} is null unless the
-     * route requires one.
-     */
+    /** Decides on which threads a route's handler runs. */
+    enum Kind {
+        BLOCKING,
+        ASYNC,
+        /** For health checks and monitoring, as opposed to browsers. Its handler never blocks. */
+        PROBE,
+        FILE,
+        STREAM
+    }
+
+    /** One entry of the table. {@code securityPolicy} and {@code token} are null unless the route has its own. */
     record Route(
             String method,
             List<String> segments,
-            Handler handler,
+            Kind kind,
+            AsyncHandler handler,
             @Nullable StreamRoute stream,
-            boolean isQuick,
+            @Nullable String securityPolicy,
             boolean isForOperators,
             @Nullable WebToken token) {
-        /** Returns whether this is a health or monitoring route, as opposed to one for browsers. */
         boolean isProbe() {
-            return isQuick && stream == null;
+            return kind == Kind.PROBE;
+        }
+
+        /** A response's own header takes precedence. */
+        WebResponse withPolicy(WebResponse response) {
+            return securityPolicy == null || response.headers().containsKey(POLICY_HEADER)
+                    ? response
+                    : response.with(POLICY_HEADER, securityPolicy);
         }
 
         Optional<Map<String, String>> matchSegments(List<String> requestSegments) {

@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.crdt.Presence;
+import dev.muster.crdt.Replicated;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.foundation.subscription.PositionedFeed;
@@ -10,13 +11,14 @@ import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch, the events of an entity, a topic or the members of a room, as server-sent events for a browser. It is
+ * A watch, the events of an entity, a topic, presence or a replicated value, as server-sent events for a browser. It is
  * independent of any web framework: return it from a route, or pass what {@link #open} publishes to your own server.
  *
  * <pre>{@code
  * ServerSentEvents.of(node.entity(Order.class, id).watch(new Order.GetStatus()))
  * ServerSentEvents.of(node.topic("courier/7", Position.class))
  * ServerSentEvents.joining(node.presence("room-1"), user, Map.of("device", "phone"))
+ * ServerSentEvents.countOf(node.presence("room-1"))
  * }</pre>
  *
  * <p>A stream consists of these messages:
@@ -96,31 +98,85 @@ public final class ServerSentEvents {
      * A client counts as a browser if it accepts only {@code text/event-stream}.
      *
      * <p>A node builds at most four lists a second for a room, encodes each once, and lets a slow client skip to the
-     * newest. The traffic still grows with the number of clients times the number of members, so for more than a few
-     * hundred members send the diffs of {@link Presence#subscribe} instead.
+     * newest. The traffic still grows with the number of clients times the number of members, so in a room of more than
+     * about a hundred members, combine {@link #presentIn} with {@link #countOf} or {@link #diffsOf} instead.
      *
      * @param key identifies who is present, such as a user ID; 1 byte to 1 KiB
      * @param metadata at most 1024 entries, and 63 KiB together with the key
      * @throws IllegalArgumentException if the key or the metadata is not valid
      */
     public static ServerSentEvents joining(Presence room, String key, Map<String, String> metadata) {
-        Objects.requireNonNull(room, "the room must not be null");
-        Presence.requireValidSession(key, metadata);
-        Map<String, String> copy = Map.copyOf(metadata);
-        return of(new PresenceSubscription.Source(room, key, copy, null));
+        return seated(new PresenceRoom.Of(room, /* sendsDiffs= */ false), room, key, metadata);
     }
 
     /** Returns the events for a client that reconnects when its stream ends. */
     ServerSentEvents withRenewals() {
-        return source instanceof PresenceSubscription.Source joining
-                ? of(new PresenceSubscription.Source(
-                        joining.topic(), joining.key(), joining.metadata(), PresenceSubscription.MAX_AGE))
+        return source instanceof SharedSubscription.Source shared && shared.seat() != null
+                ? of(new SharedSubscription.Source(shared.data(), shared.seat(), SharedSubscription.MAX_AGE))
                 : this;
     }
 
     /** Returns the events of {@link #joining(Presence, String, Map)} for a session without metadata. */
     public static ServerSentEvents joining(Presence room, String key) {
         return joining(room, key, Map.of());
+    }
+
+    /**
+     * Returns a stream that keeps a client present as {@link #joining(Presence, String, Map)} does, but sends it nothing
+     * about the room.
+     */
+    public static ServerSentEvents presentIn(Presence room, String key, Map<String, String> metadata) {
+        return seated(new LatestValue.Nothing(room), room, key, metadata);
+    }
+
+    /** Returns the stream of {@link #presentIn(Presence, String, Map)} for a session without metadata. */
+    public static ServerSentEvents presentIn(Presence room, String key) {
+        return presentIn(room, key, Map.of());
+    }
+
+    /**
+     * Returns the size of a room, such as <code>{"keys":2,"sessions":3}</code>, now and at most four times a second as it
+     * changes. The client does not join.
+     */
+    public static ServerSentEvents countOf(Presence room) {
+        return following(new LatestValue.Count(Objects.requireNonNull(room, "the room must not be null")));
+    }
+
+    /**
+     * Returns the members of a room, and then at most four times a second the keys that have changed. The client does not
+     * join. The handler {@code members} of {@code listen} in {@code muster-events.js} gets the resulting list.
+     *
+     * <pre>{@code
+     * {"reset":true,"members":[{"key":"ann","sessions":[{"device":"phone"}]}],"left":[]}
+     * {"reset":false,"members":[{"key":"bob","sessions":[{}]}],"left":["ann"]}
+     * }</pre>
+     *
+     * <p>A member replaces the earlier one with its key. An event with {@code reset} replaces the whole list; a client gets
+     * one when it connects, or has fallen more than 32 events behind.
+     */
+    public static ServerSentEvents diffsOf(Presence room) {
+        return following(
+                new PresenceRoom.Of(Objects.requireNonNull(room, "the room must not be null"), /* sendsDiffs= */ true));
+    }
+
+    /**
+     * Returns this node's copy of a replicated value, such as a counter or a set, now and at most four times a second as it
+     * changes. Each event is the whole value, and a slow client skips to the newest. An empty register is {@code null}.
+     */
+    public static ServerSentEvents valueOf(Replicated<?> value) {
+        return following(new LatestValue.Of<>(Objects.requireNonNull(value, "the value must not be null")));
+    }
+
+    private static ServerSentEvents following(SharedSource.Key data) {
+        return of(new SharedSubscription.Source(data, null, null));
+    }
+
+    private static ServerSentEvents seated(
+            SharedSource.Key data, Presence room, String key, Map<String, String> metadata) {
+        Objects.requireNonNull(room, "the room must not be null");
+        Presence.requireValidSession(key, metadata);
+        return of(new SharedSubscription.Source(
+                data, new SharedSubscription.Seat(room, key, Map.copyOf(metadata)), null));
     }
 
     /**

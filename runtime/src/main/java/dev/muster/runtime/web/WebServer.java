@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.runtime.http.HttpServer;
+import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.ServerSettings;
 import dev.muster.runtime.http.SocketPolicy;
 import java.io.IOException;
@@ -15,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * A small HTTP/1.1 server for {@link Routes}. It limits threads, body size and accepted host names, and reports errors
  * as RFC 9457 problem documents. A node starts one if {@code muster.web-port} is set.
  *
- * <p>Handlers that may block run on a pool of 16 threads. The {@linkplain Routes#quick quick} handlers have threads of
- * their own, so that health checks succeed even while all other handlers are blocked. A connection occupies no thread.
+ * <p>Handlers that may block run on a pool of 16 threads. Files, {@linkplain AsyncHandler asynchronous handlers} and
+ * {@linkplain Routes#quick quick} handlers have other threads, so they are served even while all of those are blocked.
+ * A connection occupies no thread.
  * A client is disconnected if it takes more than ten seconds to send a request, or more than 30 seconds to read the
  * response.
  */
@@ -46,12 +48,13 @@ public final class WebServer implements AutoCloseable {
             List<String> names,
             Routes routes,
             ServerSettings settings,
+            NodeSockets sockets,
             @Nullable Supplier<SSLEngine> tls)
             throws IOException {
         HostPolicy policy = HostPolicy.of(host, names);
         this.pages = new Pages(routes);
         this.service = new RouteService(routes, policy, pages);
-        this.server = new HttpServer(settings, service, routes.memory(), tls);
+        this.server = new HttpServer(settings, service, routes.memory(), sockets, tls);
         try {
             // A program that starts only this server keeps running until it is closed.
             boolean isDaemon = Thread.currentThread().isDaemon();
@@ -74,7 +77,8 @@ public final class WebServer implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     public static WebServer start(String host, int port, List<String> names, Routes routes) throws IOException {
-        return new WebServer(host, port, names, routes, settingsFor(routes, SocketPolicy.DIRECT), null);
+        return new WebServer(
+                host, port, names, routes, settingsFor(routes, SocketPolicy.DIRECT), NodeSockets.standalone(), null);
     }
 
     static ServerSettings settingsFor(Routes routes, SocketPolicy sockets) {
@@ -97,7 +101,8 @@ public final class WebServer implements AutoCloseable {
 
     /**
      * Begins a graceful shutdown. From now on, requests get status 503, except those for {@linkplain Routes#quick
-     * quick} routes and event streams. Blocks until the requests in progress have finished, for at most five seconds.
+     * quick} routes, files and event streams. Blocks until
+     * the requests in progress have finished, for at most five seconds.
      *
      * @throws InterruptedException if the thread is interrupted while waiting
      */

@@ -2,7 +2,10 @@ package dev.muster.runtime.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class JsonTest {
@@ -20,6 +23,27 @@ class JsonTest {
     @Test
     void a_text_longer_than_any_buffer_is_escaped_completely() {
         assertThat(Json.quote("a<".repeat(20_000))).isEqualTo('"' + "a\\u003c".repeat(20_000) + '"');
+    }
+
+    record Answer(int choice, Optional<String> comment) {}
+
+    @Test
+    void reads_a_body_and_names_an_invalid_field() {
+        assertThat(Json.parse("{\"choice\":2}", Answer.class)).isEqualTo(new Answer(2, Optional.empty()));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Json.parse("{\"choice\":\"two\"}", Answer.class))
+                .withMessageContaining("choice");
+        assertThatIllegalArgumentException().isThrownBy(() -> Json.parse("", Answer.class));
+    }
+
+    @Test
+    void an_unsupported_type_is_not_blamed_on_the_client() {
+        assertThatIllegalStateException().isThrownBy(() -> Json.parse("{}", Thread.class));
+    }
+
+    @Test
+    void a_void_reply_is_null() {
+        assertThat(Json.of(null)).isEqualTo("null");
     }
 
     @Test

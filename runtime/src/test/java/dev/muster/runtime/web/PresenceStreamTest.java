@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.crdt.Element;
 import dev.muster.crdt.Presence;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Overloaded;
@@ -12,6 +13,7 @@ import java.lang.reflect.Proxy;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -108,6 +110,90 @@ class PresenceStreamTest {
     }
 
     @Test
+    void a_client_can_join_without_receiving_anything_while_another_follows_the_count() {
+        Client counter = new Client().open(ServerSentEvents.countOf(room));
+        await().until(() -> counter.data().size() == 1);
+
+        Client phone = new Client().open(ServerSentEvents.presentIn(room, "ann"));
+        Client laptop = new Client().open(ServerSentEvents.presentIn(room, "ann", Map.of("device", "laptop")));
+        await().until(() -> counter.last().data().equals("{\"keys\":1,\"sessions\":2}"));
+        phone.subscription.cancel();
+        laptop.subscription.cancel();
+
+        await().until(() -> counter.last().data().equals("{\"keys\":0,\"sessions\":0}"));
+        assertThat(phone.data()).isEmpty();
+    }
+
+    @Test
+    void a_diff_has_only_the_keys_that_have_changed_and_is_encoded_once() {
+        List<Presence.Session> sessions = IntStream.range(0, 500)
+                .mapToObj(i -> room.join("user" + i, Map.of()))
+                .toList();
+        Client ann = new Client().open(ServerSentEvents.diffsOf(room));
+        Client bob = new Client().open(ServerSentEvents.diffsOf(room));
+        await().until(() -> ann.hasListWith("user499") && bob.hasListWith("user499"));
+
+        sessions.get(7).update(Map.of("mood", "good"));
+        await().until(() -> ann.data().size() == 2);
+        sessions.get(7).close();
+        await().until(() -> ann.data().size() == 3 && bob.data().size() == 3);
+
+        assertThat(ann.data().get(0)).startsWith("{\"reset\":true,\"members\":[{\"key\":\"user0\",\"sessions\":[{}]},");
+        assertThat(ann.data())
+                .endsWith(
+                        "{\"reset\":false,\"members\":[{\"key\":\"user7\",\"sessions\":[{\"mood\":\"good\"}]}],\"left\":[]}",
+                        "{\"reset\":false,\"members\":[],\"left\":[\"user7\"]}");
+        assertThat(bob.last()).isSameAs(ann.last());
+    }
+
+    @Test
+    void a_slow_client_catches_up_with_diffs_and_a_slower_one_starts_over() {
+        PresenceRoom source = (PresenceRoom) new PresenceRoom.Of(room, true).newSource();
+        int versions = PresenceRoom.KEPT_DIFFS + 2;
+
+        for (int version = 1; version <= versions; version++) {
+            Presence.Entry entry =
+                    new Presence.Entry("user" + version, "s", node.self().node(), Map.of());
+            source.accept(new Presence.Diff(List.of(new Presence.Change(entry, Presence.Cause.JOINED)), List.of()));
+        }
+
+        assertThat(source.next(2, null))
+                .isEqualTo(new SharedSource.Element(
+                        3,
+                        new PresenceRoom.Changes(
+                                false, List.of(new PresenceRoom.Member("user3", List.of(Map.of()))), List.of())));
+        assertThat(source.next(1, null).version()).isEqualTo(versions);
+        assertThat(((PresenceRoom.Changes) source.next(1, null).value()).members())
+                .hasSize(versions);
+        assertThat(source.next(versions, null)).isNull();
+    }
+
+    @Test
+    void the_clients_of_a_replicated_value_share_its_events() {
+        Client ann = new Client().open(ServerSentEvents.valueOf(node.registers().get("title", Element.strings())));
+        Client bob = new Client().open(ServerSentEvents.valueOf(node.registers().get("title", Element.strings())));
+        await().until(() -> ann.data().size() == 1);
+
+        node.registers().get("title", Element.strings()).set("Quiz");
+
+        await().until(() -> ann.hasListWith("Quiz") && bob.hasListWith("Quiz"));
+        assertThat(ann.data()).containsExactly("null", "\"Quiz\"");
+        assertThat(bob.last()).isSameAs(ann.last());
+    }
+
+    @Test
+    void a_replicated_value_that_cannot_be_read_fails_its_stream() {
+        node.registers().get("text", Element.strings()).set("no number");
+
+        Client client = new Client()
+                .open(ServerSentEvents.valueOf(
+                        node.registers().get("text", Element.<Integer>text(String::valueOf, Integer::valueOf))));
+
+        await().until(() -> client.isComplete);
+        assertThat(client.last().name()).isEqualTo("failed");
+    }
+
+    @Test
     void a_cancellation_during_the_join_leaves() {
         Client client = new Client();
 
@@ -148,16 +234,30 @@ class PresenceStreamTest {
     void streams_end_without_a_failure_when_their_node_stops() {
         Presence stopped;
         Client early;
+        List<ServerSentEvents> views;
+        List<Client> followers = new ArrayList<>();
         try (Node other = Node.named("other").start()) {
             stopped = other.presence("room");
             early = new Client().open(stopped, "ann");
             await().until(() -> early.hasListWith("ann"));
+            views = List.of(
+                    ServerSentEvents.presentIn(stopped, "ann"),
+                    ServerSentEvents.countOf(other.presence("empty")),
+                    ServerSentEvents.diffsOf(other.presence("empty")),
+                    ServerSentEvents.valueOf(other.counters().get("likes")));
+            views.subList(1, 4).forEach(view -> followers.add(new Client().open(view)));
+            await().until(() ->
+                    followers.stream().allMatch(client -> client.data().size() == 1));
+            followers.add(new Client().open(ServerSentEvents.presentIn(other.presence("quiet"), "ann")));
         }
         Client late = new Client().open(stopped, "bob");
+        views.forEach(view -> followers.add(new Client().open(view)));
 
         await().until(() -> early.isComplete && late.isComplete);
         assertThat(early.data()).containsExactly(ANN);
         assertThat(late.data()).isEmpty();
+        await().until(() -> followers.stream().allMatch(client -> client.isComplete));
+        assertThat(followers).flatMap(client -> client.events).noneMatch(event -> "failed".equals(event.name()));
     }
 
     @Test
@@ -215,7 +315,11 @@ class PresenceStreamTest {
         volatile boolean isComplete;
 
         Client open(Presence room, String key) {
-            ServerSentEvents.joining(room, key).open(null).subscribe(this);
+            return open(ServerSentEvents.joining(room, key));
+        }
+
+        Client open(ServerSentEvents source) {
+            source.open(null).subscribe(this);
             return this;
         }
 

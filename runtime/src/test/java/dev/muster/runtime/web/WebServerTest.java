@@ -3,6 +3,7 @@ package dev.muster.runtime.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.ServerSettings;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.memory.HttpMemory;
@@ -333,7 +334,7 @@ class WebServerTest {
                 true,
                 SocketPolicy.DIRECT,
                 ServerSettings.PING_INTERVAL);
-        server = new WebServer("127.0.0.1", 0, List.of(), routes, settings, null);
+        server = new WebServer("127.0.0.1", 0, List.of(), routes, settings, NodeSockets.standalone(), null);
     }
 
     private static void send(Socket socket, String text) throws IOException {

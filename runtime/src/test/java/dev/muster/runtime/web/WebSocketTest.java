@@ -3,16 +3,20 @@ package dev.muster.runtime.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.crdt.Presence;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.ServerSettings;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +28,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Covers the WebSocket of a page on both ports, and what else a page expects of its routes. */
@@ -144,30 +149,6 @@ class WebSocketTest {
     }
 
     @Test
-    void a_ticket_admits_only_the_request_that_has_passed_over_http() throws Exception {
-        try (WebServer server = WebServer.start("127.0.0.1", 0, List.of(), table);
-                RawSocket ann = new RawSocket(server.address().resolve("/muster/socket"), "X-User: ann");
-                RawSocket bob = new RawSocket(server.address().resolve("/muster/socket"), "X-User: bob")) {
-            String offer = send(
-                            "GET",
-                            server.address().resolve("/cookie").toString(),
-                            "Accept",
-                            "muster-socket=1",
-                            "X-User",
-                            "ann")
-                    .headers()
-                    .firstValue("Muster-Socket")
-                    .orElseThrow();
-            String ticket = "\nMuster-Ticket: " + offer.split(" ", -1)[3] + "\n\n";
-
-            assertThat(ann.call("1 GET /cookie" + ticket)).isEqualTo("200 none");
-            assertThat(ann.call("2 GET /large" + ticket)).isEqualTo("421 ");
-            assertThat(ann.call("3 GET /cookie?all" + ticket)).isEqualTo("421 ");
-            assertThat(bob.call("1 GET /cookie" + ticket)).isEqualTo("421 ");
-        }
-    }
-
-    @Test
     void a_retry_whose_key_has_been_discarded_does_not_run_again() throws IOException {
         try (RawSocket pages = new RawSocket(web);
                 RawSocket calls = new RawSocket(api, "Cookie: ann")) {
@@ -219,6 +200,30 @@ class WebSocketTest {
     }
 
     @Test
+    void a_text_frame_that_is_not_utf_8_closes_the_socket() throws IOException {
+        try (RawSocket socket = new RawSocket(web)) {
+            socket.write(new byte[] {(byte) 0x81, (byte) 0x81, 0, 0, 0, 0, (byte) 0xFF});
+
+            assertThat(socket.receive()).isEqualTo("closed 1007");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Upgrade, 8", "keep-alive, 13"})
+    void an_invalid_handshake_is_told_the_supported_version(String connection, int version) throws IOException {
+        try (Socket socket = new Socket(web.getHost(), web.getPort())) {
+            String handshake = "GET /muster/socket HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: "
+                    + connection + "\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: "
+                    + version + "\r\n\r\n";
+            socket.getOutputStream().write(handshake.getBytes(StandardCharsets.US_ASCII));
+
+            assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                    .startsWith("HTTP/1.1 400")
+                    .contains("Sec-WebSocket-Version: 13\r\n");
+        }
+    }
+
+    @Test
     void fragments_are_joined_up_to_the_size_limit() throws IOException {
         try (RawSocket socket = new RawSocket(web)) {
             socket.sendFrame(0x01, "1 GET /co");
@@ -251,7 +256,8 @@ class WebSocketTest {
     void a_silent_or_slow_client_is_dropped() throws IOException {
         ServerSettings impatient = new ServerSettings(
                 () -> 10, 1024, 1024, PATIENCE, PATIENCE, PATIENCE, true, SocketPolicy.ON, Duration.ofMillis(500));
-        try (WebServer server = new WebServer("127.0.0.1", 0, List.of(), table, impatient, null);
+        try (WebServer server =
+                        new WebServer("127.0.0.1", 0, List.of(), table, impatient, NodeSockets.standalone(), null);
                 RawSocket socket = new RawSocket(server.address().resolve("/muster/socket"))) {
             socket.send("1 GET /room/s\n\n");
             socket.write(new byte[] {(byte) 0x81, (byte) 0xFD});
@@ -268,12 +274,18 @@ class WebSocketTest {
         assertThat(RetryStream.withRenewals(events, null)).isSameAs(events);
         assertThat(RetryStream.withRenewals(events, "*/*")).isSameAs(events);
         assertThat(RetryStream.withRenewals(events, "text/event-stream")).isNotSameAs(events);
+        assertThat(RetryStream.withRenewals(events, "text/event-stream; muster-fallback=ticket"))
+                .isNotSameAs(events);
     }
 
     @Test
     void presence_over_http_has_to_be_renewed() {
         List<Object> received = new CopyOnWriteArrayList<>();
-        new PresenceSubscription.Source(node.presence("h"), "ann", Map.of(), Duration.ofSeconds(1))
+        Presence room = node.presence("h");
+        new SharedSubscription.Source(
+                        new LatestValue.Nothing(room),
+                        new SharedSubscription.Seat(room, "ann", Map.of()),
+                        Duration.ofSeconds(1))
                 .subscribe(new Flow.Subscriber<>() {
                     @Override
                     public void onSubscribe(Flow.Subscription subscription) {}
@@ -297,7 +309,7 @@ class WebSocketTest {
 
         await().atMost(PATIENCE).until(() -> received.contains("end"));
         await().atMost(PATIENCE).until(() -> node.presence("h").count().sessions() == 0);
-        assertThat(received).startsWith(PresenceSubscription.Renewal.DUE).hasSize(3);
+        assertThat(received).startsWith(SharedSubscription.Renewal.DUE).hasSize(3);
     }
 
     @Test
@@ -321,7 +333,8 @@ class WebSocketTest {
 
     @Test
     void a_stopping_server_sends_sockets_away_and_still_answers_health_checks() throws Exception {
-        try (WebServer server = NodeRoutes.startServer("127.0.0.1", 0, List.of(), table, SocketPolicy.ON, null);
+        try (WebServer server = NodeRoutes.startServer(
+                        "127.0.0.1", 0, List.of(), table, SocketPolicy.ON, NodeSockets.standalone(), null);
                 RawSocket socket = new RawSocket(server.address().resolve("/muster/socket"))) {
             socket.send("1 GET /room/g\n\n");
             await().atMost(PATIENCE).until(() -> node.presence("g").count().sessions() == 1);

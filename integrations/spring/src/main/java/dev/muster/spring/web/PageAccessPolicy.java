@@ -2,6 +2,7 @@ package dev.muster.spring.web;
 
 import dev.muster.membership.address.HostName;
 import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.web.NodeRoutes;
 import java.util.Optional;
 
 /**
@@ -29,9 +30,6 @@ record PageAccessPolicy(NodeSettings.Web settings) {
                 || name.isIpLiteral()
                 || name.isLoopback()
                 || settings.names().stream().map(HostName::of).anyMatch(name::equals);
-        return isAllowedHost
-                ? Optional.empty()
-                : Optional.of("this node does not accept that host name; use its address, or add the name "
-                        + "to muster.web-names");
+        return isAllowedHost ? Optional.empty() : Optional.of(NodeRoutes.describeRefusedHost(hostHeader));
     }
 }

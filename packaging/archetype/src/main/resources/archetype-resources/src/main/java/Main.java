@@ -3,6 +3,7 @@ package ${package};
 import dev.muster.runtime.Node;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.runtime.web.WebResponse;
+import java.util.concurrent.CompletionStage;
 
 /** Starts one node, configured by {@code MUSTER_*} environment variables or {@code application.conf}. */
 public final class Main {
@@ -13,13 +14,14 @@ public final class Main {
         Node.named("${artifactId}")
                 .entity(Counter.class, Counter::new)
                 .web(webPort, (node, routes) -> routes
-                        .get("/counters/{id}", request -> answer(node, request, new Counter.Get()))
-                        .post("/counters/{id}", request -> answer(node, request, new Counter.Add(1))))
+                        .getAsync("/counters/{id}", request -> answer(node, request, new Counter.Get()))
+                        .postAsync("/counters/{id}", request -> answer(node, request, new Counter.Add(1))))
                 .startOrExit();
     }
 
-    private static WebResponse answer(Node node, WebRequest request, Counter.Command<Long> command) {
-        long total = node.entity(Counter.class, request.parameter("id")).await(command);
-        return WebResponse.text(total + "\n");
+    private static CompletionStage<WebResponse> answer(Node node, WebRequest request, Counter.Command<Long> command) {
+        return node.entity(Counter.class, request.parameter("id"))
+                .ask(command)
+                .thenApply(total -> WebResponse.text(total + "\n"));
     }
 }

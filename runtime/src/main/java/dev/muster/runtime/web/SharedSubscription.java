@@ -16,25 +16,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps a presence session open for one {@link EncodingSubscription}, and sends it the newest list of members whenever
- * it has demand.
+ * Sends one {@link EncodingSubscription} the elements of a {@link SharedSource} whenever it has demand. If its client is
+ * present in a room, it also keeps that session open.
  *
  * <p>Joining, sending and leaving all happen in {@link #advance}, which runs on one thread at a time. A cancellation
  * during the join therefore takes effect right after it, and the session is closed exactly once.
  */
-final class PresenceSubscription implements Flow.Subscription {
+final class SharedSubscription implements Flow.Subscription {
     private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);
 
     static final Duration MAX_AGE = Duration.ofSeconds(60);
 
     /** The sessions of streams that have just ended for a renewal. A client that returns to this node continues one. */
-    private static final Map<Source, Presence.Session> LINGERING = new ConcurrentHashMap<>();
+    private static final Map<Seat, Presence.Session> LINGERING = new ConcurrentHashMap<>();
 
     private final Source source;
-    private final Presence topic;
+
     private final CompletableFuture<Boolean> lifetime = new CompletableFuture<>();
     private final Flow.Subscriber<? super Object> subscriber;
-    private final Runnable roomListener = this::signal;
+    private final Runnable listener = this::signal;
     private final AtomicLong demand = new AtomicLong();
 
     /** Starts at 1, so that nothing happens until {@code onSubscribe} has returned. */
@@ -42,9 +42,9 @@ final class PresenceSubscription implements Flow.Subscription {
 
     private volatile boolean isEnded;
     private Presence.@Nullable Session session;
-    private @Nullable PresenceRoom room;
+    private @Nullable SharedSource<?> shared;
 
-    /** Only identifies the last list, so that a stalled client does not keep an old one in memory. */
+    /** Only identifies the last element, so that a stalled client does not keep an old one in memory. */
     private long sentVersion;
 
     /** The last element of a stream that has reached its maximum age. */
@@ -52,21 +52,23 @@ final class PresenceSubscription implements Flow.Subscription {
         DUE
     }
 
-    /** Joins a room for each subscriber. Without a maximum age, a stream lasts until it is canceled. */
+    /** The presence session that a stream keeps open. */
+    record Seat(Presence topic, String key, Map<String, String> metadata) {}
+
+    /** Subscribes to a shared source for each subscriber. Without a maximum age, a stream lasts until it is canceled. */
     record Source(
-            Presence topic,
-            String key,
-            Map<String, String> metadata,
+            SharedSource.Key data,
+            @Nullable Seat seat,
             @Nullable Duration maxAge) implements Flow.Publisher<Object> {
         @Override
         public void subscribe(Flow.Subscriber<? super Object> subscriber) {
-            new PresenceSubscription(this, subscriber).start();
+            new SharedSubscription(this, subscriber).start();
         }
     }
 
-    private PresenceSubscription(Source source, Flow.Subscriber<? super Object> subscriber) {
+    private SharedSubscription(Source source, Flow.Subscriber<? super Object> subscriber) {
         this.source = source;
-        this.topic = source.topic();
+
         this.subscriber = subscriber;
     }
 
@@ -104,7 +106,7 @@ final class PresenceSubscription implements Flow.Subscription {
                 if (!isEnded) {
                     advance();
                 }
-            } catch (Throwable thrown) { // The caller may be serving the other clients of the room.
+            } catch (Throwable thrown) { // The caller may be serving the other clients of the source.
                 isEnded = true;
                 runLogged(() -> subscriber.onError(thrown));
             }
@@ -115,43 +117,45 @@ final class PresenceSubscription implements Flow.Subscription {
     }
 
     private void advance() {
-        if (session == null) {
-            Presence.Session continued = LINGERING.remove(source);
-            session = continued == null ? topic.join(source.key(), source.metadata()) : continued;
+        Seat seat = source.seat();
+        if (seat != null && session == null) {
+            Presence.Session continued = LINGERING.remove(seat);
+            session = continued == null ? seat.topic().join(seat.key(), seat.metadata()) : continued;
         }
-        if (room == null) {
-            room = PresenceRoom.addListener(topic, roomListener);
+        if (shared == null) {
+            shared = SharedSource.addListener(source.data(), listener);
         }
-        if (!session.renew()) { // The node has stopped. The browser reconnects when the stream ends.
+        if (shared.isEnded() || (session != null && !session.renew())) {
             isEnded = true;
-            subscriber.onComplete();
-            return;
-        }
-        if (lifetime.isCompletedExceptionally()) {
-            linger(session);
+            Exception failure = shared.failure();
+            if (failure == null) { // The node has stopped. The browser reconnects when the stream ends.
+                subscriber.onComplete();
+            } else {
+                subscriber.onError(failure);
+            }
+        } else if (seat != null && session != null && lifetime.isCompletedExceptionally()) {
+            linger(seat, session);
             session = null;
             isEnded = true;
             subscriber.onNext(Renewal.DUE);
             subscriber.onComplete();
-            return;
-        }
-        PresenceRoom.Snapshot snapshot = room.snapshot();
-        if (snapshot.version() != sentVersion
-                && demand.get() > 0
-                && snapshot.sessionIds().contains(session.entry().session())) {
-            sentVersion = snapshot.version();
-            demand.decrementAndGet();
-            subscriber.onNext(snapshot.members());
+        } else if (demand.get() > 0) {
+            SharedSource.Element next = shared.next(sentVersion, session == null ? null : session.entry());
+            if (next != null) {
+                sentVersion = next.version();
+                demand.decrementAndGet();
+                subscriber.onNext(next.value());
+            }
         }
     }
 
-    private void linger(Presence.Session ended) {
-        boolean isOffered = LINGERING.putIfAbsent(source, ended) == null;
+    private void linger(Seat seat, Presence.Session ended) {
+        boolean isOffered = LINGERING.putIfAbsent(seat, ended) == null;
         Duration grace = Objects.requireNonNull(source.maxAge()).dividedBy(12);
         Object unused = Platform.Real.INSTANCE
                 .orTimeout(new CompletableFuture<>(), grace)
                 .whenComplete((never, expired) -> {
-                    if (!isOffered || LINGERING.remove(source, ended)) {
+                    if (!isOffered || LINGERING.remove(seat, ended)) {
                         runLogged(ended::close);
                     }
                 });
@@ -159,12 +163,12 @@ final class PresenceSubscription implements Flow.Subscription {
 
     private void leave() {
         lifetime.complete(true);
-        PresenceRoom enteredRoom = room;
+        SharedSource<?> followed = shared;
         Presence.Session openSession = session;
-        room = null;
+        shared = null;
         session = null;
-        if (enteredRoom != null) {
-            runLogged(() -> enteredRoom.removeListener(roomListener));
+        if (followed != null) {
+            runLogged(() -> followed.removeListener(source.data(), listener));
         }
         if (openSession != null) {
             runLogged(openSession::close);
@@ -175,7 +179,7 @@ final class PresenceSubscription implements Flow.Subscription {
         try {
             action.run();
         } catch (Throwable thrown) {
-            LOG.warn("Failed to end a stream of the presence topic [{}]", topic.topic(), thrown);
+            LOG.warn("Failed to end a stream of presence or replicated data", thrown);
         }
     }
 }
