@@ -7,24 +7,25 @@ const showConnection = (tone, textContent) => Object.assign(element("connection"
 const query = new URLSearchParams(location.search);
 const player = query.get("player") || (sessionStorage.player ??= `Player ${Math.floor(Math.random() * 10000)}`);
 const room = `/rooms/${encodeURIComponent(query.get("room") || "lobby")}`;
-const seat = `${room}/${encodeURIComponent(player)}`;
+const seat = `${room}/players/${encodeURIComponent(player)}`;
 element("player").textContent = player;
 
 listen(seat, {}); // The player is present for as long as this stream is open.
+listen(`${room}/online`, { message: (count) => (element("online").textContent = count.keys) });
+listen(`${room}/players`, { members: (members) => showList("players", members.map((member) => member.key)) });
 listen("/ranking", { message: (ranks) => showList("ranking", ranks.map((rank) => `${rank.player}: ${rank.points}`)) });
 listen(room, {
-  message({ chat, question, players }) {
+  message({ chat, question }) {
     showConnection("good", "Live");
     element("question").textContent = question;
     showList("chat", chat.map((line) => `${line.player}: ${line.text}`).reverse());
-    showList("players", players);
   },
   disconnected: () => showConnection("doubt", "Reconnecting…"),
 });
 
 element("say").onsubmit = async (event) => {
   event.preventDefault();
-  const sent = call(seat, element("text").value, { socket: true }); // The game has no sign-in.
+  const sent = call(seat, element("text").value);
   element("text").value = "";
   element("problem").textContent = await sent
     .then(async (response) => (response.ok ? "" : (await response.json()).detail))

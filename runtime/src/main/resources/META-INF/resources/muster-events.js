@@ -296,6 +296,7 @@ class Socket {
   #webSocket;
   isOpen = false;
   isRetired = false;
+  hasFailed = false;
 
   /** Whether the credentials of the handshake may be out of date. Streams do not use them, but calls would. */
   isStale = false;
@@ -318,8 +319,12 @@ class Socket {
     socket.isStale ||= socket.cookies !== cookies;
     if (await socket.opened) {
       return socket;
-    } else if (failuresByUrl.get(url)?.allowed <= 0) {
+    }
+    const { allowed, hasWorked } = failuresByUrl.get(url) ?? {};
+    if (allowed <= 0) {
       return null;
+    } else if (socket.hasFailed && !hasWorked) {
+      return Socket.open(base, socketPath, cookies); // The balancer may have chosen a node that is stopping.
     }
     throw new Error("The socket could not be opened");
   }
@@ -333,7 +338,7 @@ class Socket {
       this.settle(true);
     };
     this.#webSocket.onmessage = ({ data }) => this.#receive(new Uint8Array(data));
-    this.#webSocket.onclose = () => this.#fail();
+    this.#webSocket.onclose = () => this.#fail(this.isOpen);
     this.#expectMessage();
     sockets.add(this);
   }
@@ -387,23 +392,25 @@ class Socket {
     [...this.#responses.keys()].forEach((id) => this.#end(id, new Error("The socket has closed")));
   }
 
-  #fail() {
+  /** A first handshake that is refused costs little time, so it is repeated. One that leads to silence is not. */
+  #fail(isSilent) {
     if (!this.#hasReceived) {
-      const allowed = (failuresByUrl.get(this.url)?.allowed ?? 1) - 1;
-      failuresByUrl.set(this.url, { allowed, untilMillis: performance.now() + SOCKET_PAUSE_MILLIS });
+      const { allowed = isSilent ? 1 : 4, hasWorked } = failuresByUrl.get(this.url) ?? {};
+      failuresByUrl.set(this.url, { allowed: allowed - 1, hasWorked, untilMillis: performance.now() + SOCKET_PAUSE_MILLIS });
     }
+    this.hasFailed = true;
     this.close();
   }
 
   #expectMessage() {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#fail(), MAX_SOCKET_SILENCE_MILLIS);
+    this.#timer = setTimeout(() => this.#fail(true), MAX_SOCKET_SILENCE_MILLIS);
   }
 
   #receive(bytes) {
     if (!this.#hasReceived) {
       this.#hasReceived = true;
-      failuresByUrl.set(this.url, { allowed: 5 }); // Where a socket has worked, a failure is probably that of one node.
+      failuresByUrl.set(this.url, { allowed: 5, hasWorked: true }); // Where a socket has worked, a failure is probably that of one node.
     }
     this.#expectMessage();
     const decode = (part) => new TextDecoder().decode(part);

@@ -2,6 +2,6 @@ final class Room extends Entity<Room> {}
 
 final class Matchmaker extends Entity<Matchmaker> {}
 
-final class Ranking extends Entity<Ranking> {
-    record Reset() implements Request<Ranking, Void> {}
+final class EndOfDay extends Workflow<EndOfDay, EndOfDay.Plan> {
+    record Plan(List<String> best, List<String> rooms) {}
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Page;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.web.HttpProblem;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.runtime.web.WebResponse;
@@ -13,6 +14,7 @@ import dev.muster.sharding.Request;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -68,6 +70,14 @@ class CallsBrowserIT {
                 request -> ServerSentEvents.joining(
                         self.presence("users"), request.header("Cookie").orElseThrow()));
         routes.post("/who", request -> WebResponse.text(request.header("Cookie").orElse("nobody")));
+        routes.post(
+                "/fresh",
+                request -> request.header("Cookie").isPresent()
+                        ? WebResponse.noContent()
+                        : WebResponse.problem(401, "expired"));
+        routes.events("/private", request -> {
+            throw new HttpProblem(403, "private");
+        });
         routes.post("/keyless", request -> WebResponse.problem(503, "run " + runs.incrementAndGet()));
         routes.post("/busy", request -> {
             EntityRef<Tally> tally = self.entity(Tally.class, "t");
@@ -122,6 +132,40 @@ class CallsBrowserIT {
     }
 
     @Test
+    void a_call_that_the_socket_refuses_is_repeated_over_http() {
+        assertThat(run(start("on"), """
+                await join();
+                await call("/as/ann");
+                return (await call("/fresh", "", { socket: true })).status;
+                """)).isEqualTo(204);
+    }
+
+    @Test
+    void after_a_change_of_user_neither_a_new_stream_nor_a_call_has_the_old_one() {
+        assertThat(run(start("on"), """
+                await call("/as/ann");
+                await join();
+                await call("/as/bob");
+                window.WebSocket = null;
+                const [{ key }] = await new Promise((members) => listen("/me", { members }));
+                return `${key} ${await (await call("/who", "", { socket: true })).text()}`;
+                """)).isEqualTo("user=bob user=bob");
+    }
+
+    @Test
+    void a_refused_stream_reports_its_status() {
+        assertThat(run(start("on"), "return new Promise((refused) => listen('/private', { refused }));"))
+                .isEqualTo(403);
+    }
+
+    @Test
+    void a_stream_uses_http_if_a_proxy_removes_the_offer() throws IOException {
+        try (Nginx nginx = Nginx.fromGuide(directory, List.of(start("streams")), "proxy_hide_header Muster-Socket;")) {
+            assertThat(run(nginx.address(), "return join();")).isEqualTo("joined");
+        }
+    }
+
+    @Test
     void a_failure_of_a_route_that_ignores_the_key_is_not_repeated() {
         run(start("direct"), "await call('/keyless', '', { timeoutMillis: 10000 });");
 
@@ -166,6 +210,16 @@ class CallsBrowserIT {
                 window.WebSocket = class { constructor() { throw new DOMException("", "SecurityError"); } };
                 return join();
                 """)).isEqualTo("joined");
+    }
+
+    @Test
+    void a_refused_handshake_is_repeated_before_streams_use_http() {
+        assertThat(run(start("direct"), """
+                let refusals = 2;
+                window.WebSocket = class extends WebSocket { constructor(url) { super(refusals-- > 0 ? url + "/none" : url); } };
+                await Promise.all(Array.from({ length: 20 }, join));
+                return refusals;
+                """)).isEqualTo(-1);
     }
 
     @Test

@@ -49,7 +49,7 @@ class DeploymentBrowserIT {
 
     @BeforeAll
     static void startProxy(@TempDir Path directory) throws IOException {
-        servers = Server.pair(LivePagesNode.class, directory);
+        servers = Server.cluster(2, LivePagesNode.class, directory);
         nginx = new Nginx(
                 directory,
                 servers.stream().map(server -> server.web).toList(),

@@ -26,7 +26,7 @@ final class Nginx implements AutoCloseable {
             daemon off;
             master_process off;
             pid nginx.pid;
-            events {}
+            events { worker_connections 2048; }
             http {
               log_format requests '$status $uri';
               access_log access.log requests;
@@ -35,17 +35,21 @@ final class Nginx implements AutoCloseable {
               fastcgi_temp_path fastcgi;
               uwsgi_temp_path uwsgi;
               scgi_temp_path scgi;
-              upstream pages { %s }
-              upstream api { %s }
-              server {
-                listen 127.0.0.1:%d;
-                proxy_http_version 1.1;
-                proxy_set_header Host $http_host;
-                proxy_set_header Upgrade $http_upgrade;
-                proxy_set_header Connection upgrade;
-                location / { proxy_pass http://pages; }
-                location /entities/ { proxy_pass http://api; }
-              }
+              %s
+            }
+            """;
+
+    private static final String SITE = """
+            upstream pages { %s }
+            upstream api { %s }
+            server {
+              listen 127.0.0.1:%d;
+              proxy_http_version 1.1;
+              proxy_set_header Host $http_host;
+              proxy_set_header Upgrade $http_upgrade;
+              proxy_set_header Connection upgrade;
+              location / { proxy_pass http://pages; }
+              location /entities/ { proxy_pass http://api; }
             }
             """;
 
@@ -62,9 +66,29 @@ final class Nginx implements AutoCloseable {
 
     /** Sends the paths under {@code /entities/} to the API ports, and all others to the web ports. */
     Nginx(Path parent, List<URI> webPorts, List<URI> apiPorts) throws IOException {
+        this(parent);
+        start(webPorts, apiPorts);
+    }
+
+    private Nginx(Path parent) throws IOException {
         assumeTrue(Files.isExecutable(PROGRAM), PROGRAM + " is not installed");
         directory = Files.createTempDirectory(parent, "nginx");
-        start(webPorts, apiPorts);
+    }
+
+    /** Runs the guide's configuration with other addresses, and with further directives for the requests that it forwards. */
+    static Nginx fromGuide(Path parent, List<URI> webPorts, String directives) throws IOException {
+        String guide = Files.readString(Path.of("../docs/guides/web-pages.md"));
+        int begin = guide.indexOf("upstream muster");
+        Nginx nginx = new Nginx(parent);
+        nginx.start(guide.substring(begin, guide.indexOf("```", begin))
+                .replaceFirst(
+                        "(server 10\\.[0-9.:]+;\\s*)+",
+                        webPorts.stream()
+                                .map(node -> "server " + node.getAuthority() + ";")
+                                .collect(Collectors.joining()))
+                .replace("listen 80;", "listen 127.0.0.1:" + nginx.port + ";")
+                .replace("proxy_http_version", directives + "proxy_http_version"));
+        return nginx;
     }
 
     URI address() {
@@ -100,8 +124,11 @@ final class Nginx implements AutoCloseable {
     }
 
     private void start(List<URI> webPorts, List<URI> apiPorts) throws IOException {
-        Files.writeString(
-                directory.resolve("nginx.conf"), CONFIGURATION.formatted(servers(webPorts), servers(apiPorts), port));
+        start(SITE.formatted(servers(webPorts), servers(apiPorts), port));
+    }
+
+    private void start(String site) throws IOException {
+        Files.writeString(directory.resolve("nginx.conf"), CONFIGURATION.formatted(site));
         ProcessBuilder command = new ProcessBuilder(
                 PROGRAM.toString(), "-p", directory.toString(), "-c", "nginx.conf", "-e", "error.log");
         process = ChildJvm.start("nginx", command, JvmOutputReader.unlogged(System.err::println, () -> {}));

@@ -2,13 +2,14 @@ package dev.muster.samples.demo;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Page;
-import com.microsoft.playwright.options.Cookie;
-import dev.muster.samples.rooms.Rooms;
+import dev.muster.samples.rooms.SignedInRooms;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -19,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Plays the game in the tabs of one window, whose 30 streams would not fit into its six connections. */
+/**
+ * Plays the game in the tabs of one window, whose 50 streams would not fit into its six connections. The proxy changes a
+ * cookie with every response, and gives each request an identity that soon expires.
+ */
 @Tag("slow")
 class RoomsBrowserIT {
     @RegisterExtension
@@ -36,13 +40,16 @@ class RoomsBrowserIT {
 
     @BeforeEach
     void startCluster() throws IOException {
-        servers = Server.pair(Rooms.class, directory);
+        servers = Server.cluster(3, SignedInRooms.class, directory);
         for (Server server : servers) {
             server.start();
         }
         servers.forEach(Server::awaitReady);
         List<URI> ports = servers.stream().map(server -> server.web).toList();
-        nginx = new Nginx(directory, ports, ports);
+        nginx = Nginx.fromGuide(
+                directory,
+                ports,
+                "add_header Set-Cookie \"balancer=$request_id; Path=/; HttpOnly\" always; proxy_set_header X-Identity $msec;");
     }
 
     @AfterEach
@@ -56,10 +63,7 @@ class RoomsBrowserIT {
     @Test
     void ten_tabs_stay_correct_through_a_rolling_restart_and_a_kill() throws Exception {
         tabs.add(CHROMIUM.open(nginx.address().resolve("/?player=p0")));
-        tabs.get(0)
-                .context()
-                .addCookies(List.of(
-                        new Cookie("session", "1").setUrl(nginx.address().toString())));
+
         for (int number = 1; number < 10; number++) {
             tabs.add(CHROMIUM.openTab(tabs.get(0).context(), nginx.address().resolve("/?player=p" + number)));
         }
@@ -67,6 +71,13 @@ class RoomsBrowserIT {
         assertTabsAreCorrect();
         assertThat(CHROMIUM.complaints()).isEmpty();
         assertThat(nginx.requests()).noneMatch(request -> request.status() >= 400);
+        assertThat(servers).allMatch(server -> server.fallbacks().isEmpty());
+        assertThat(tabs.get(0)
+                        .request()
+                        .get(nginx.address().resolve("/metrics").toString())
+                        .status())
+                .isEqualTo(404);
+        assertLateStreamSharesTheSocket();
         tabs.get(0).screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "rooms.png")));
 
         for (Server server : servers) {
@@ -78,7 +89,8 @@ class RoomsBrowserIT {
             assertTabsAreCorrect();
         }
 
-        // All tabs have moved to the first node. Their calls reach it while it is frozen, and are then cut off.
+        // A restarted node has no sockets at first, so the first node now has the most. Calls reach it while it is
+        // frozen.
         new ProcessBuilder(
                         "kill",
                         "-STOP",
@@ -91,6 +103,7 @@ class RoomsBrowserIT {
 
         tabs.remove(9).close();
         assertTabsAreCorrect();
+        assertThat(nginx.requests()).noneMatch(request -> request.status() == 401);
     }
 
     @Test
@@ -105,6 +118,31 @@ class RoomsBrowserIT {
 
         assertTabsAreCorrect();
         assertThat(nginx.requests()).contains(new Nginx.Request(404, "/none"));
+        assertThat(servers.stream()
+                        .mapToLong(server -> server.fallbacks().getOrDefault("handshake", 0L))
+                        .sum())
+                .isEqualTo(5);
+    }
+
+    /** The identity of the socket's handshake has expired by now, and its cookie has changed many times. */
+    private void assertLateStreamSharesTheSocket() {
+        Page tab = tabs.get(0);
+        await().atMost(Duration.ofMinutes(1))
+                .pollInSameThread()
+                .until(() -> ((Number) tab.evaluate("performance.now()")).doubleValue()
+                        > 2 * SignedInRooms.IDENTITY_LIFETIME.toMillis());
+        List<String> sockets = new ArrayList<>();
+        tab.onWebSocket(socket -> sockets.add(socket.url()));
+
+        Object outcome = tab.evaluate("""
+    async () => {
+      const { listen } = await import("/muster-events.js");
+      return new Promise((resolve) => listen("/rooms/other/players/p0", { connected: () => resolve("open"), refused: resolve }));
+    }""");
+
+        assertThat(outcome).isEqualTo("open");
+        assertThat(sockets).isEmpty();
+        assertThat(servers).allMatch(server -> server.fallbacks().isEmpty());
     }
 
     private void sayInEachTab() {
@@ -124,6 +162,7 @@ class RoomsBrowserIT {
             assertThat(tab.locator("#chat li")).hasCount(said.size());
             assertThat(tab.locator("#chat li").allTextContents()).containsExactlyInAnyOrderElementsOf(said);
             assertThat(tab.locator("#players li")).hasText(players);
+            assertThat(tab.locator("#online")).hasText(Integer.toString(tabs.size()));
             assertThat(tab.locator("#problem")).isEmpty();
         }
     }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The ports of a node, and the process that currently uses them. */
@@ -38,11 +39,12 @@ final class Server {
         this.servers = servers;
     }
 
-    /** Returns two stopped nodes of one cluster, whose main class takes the web port and the API port. */
-    static List<Server> pair(Class<?> main, Path directory) throws IOException {
+    /** Returns the stopped nodes of one cluster, whose main class gets the web port and the API port. */
+    static List<Server> cluster(int size, Class<?> main, Path directory) throws IOException {
         List<Server> servers = new ArrayList<>();
-        servers.add(new Server(main, directory, servers));
-        servers.add(new Server(main, directory, servers));
+        while (servers.size() < size) {
+            servers.add(new Server(main, directory, servers));
+        }
         return servers;
     }
 
@@ -57,8 +59,9 @@ final class Server {
         Map<String, String> environment = command.environment();
         environment.put("MUSTER_PORT", Integer.toString(clusterPort));
         environment.put("MUSTER_DATA", directory.resolve("data").toString());
-        environment.put("MUSTER_WEB_SOCKETS", "on");
-        environment.put("MUSTER_INITIAL_NODES", "2");
+        environment.put("MUSTER_WEB_PORT", Integer.toString(web.getPort()));
+        environment.put("MUSTER_WEB_SOCKETS", "streams");
+        environment.put("MUSTER_INITIAL_NODES", Integer.toString(servers.size()));
         environment.put(
                 "MUSTER_SEEDS",
                 servers.stream()
@@ -78,6 +81,18 @@ final class Server {
         return HTTP.sendAsync(HttpRequest.newBuilder(web.resolve("/ready")).build(), BodyHandlers.discarding())
                 .handle((response, failure) -> failure == null && response.statusCode() == 200)
                 .join();
+    }
+
+    /** Returns how many streams have used HTTP instead of a socket, by reason. */
+    Map<String, Long> fallbacks() {
+        String metrics = HTTP.sendAsync(
+                        HttpRequest.newBuilder(web.resolve("/metrics")).build(), BodyHandlers.ofString())
+                .join()
+                .body();
+        return Pattern.compile("fallbacks_total\\{reason=\"(\\w+)\"} ([1-9]\\d*)")
+                .matcher(metrics)
+                .results()
+                .collect(Collectors.toMap(found -> found.group(1), found -> Long.valueOf(found.group(2))));
     }
 
     void awaitReady() {

@@ -1,6 +1,5 @@
 package dev.muster.samples.rooms;
 
-import dev.muster.crdt.Presence;
 import dev.muster.runtime.EntityContext;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
@@ -14,6 +13,7 @@ public final class Room extends DurableEntity<Room, Room.State> {
     private static final Duration ROUND = Duration.ofSeconds(20);
     private static final int MAX_LINES = 50;
     private static final int MAX_CHARS = 200;
+    private static final int MAX_NAME_CHARS = 100;
 
     /** One line of the chat. */
     public record Line(String player, String text) {}
@@ -22,7 +22,7 @@ public final class Room extends DurableEntity<Room, Room.State> {
     public record State(List<Line> chat, int round) {}
 
     /** What a page shows. */
-    public record Screen(List<Line> chat, String question, List<String> players) {}
+    public record Screen(List<Line> chat, String question) {}
 
     /** Adds a line to the chat, which may be an answer. */
     public record Say(String player, String text) implements Request<Room, Void> {}
@@ -41,13 +41,13 @@ public final class Room extends DurableEntity<Room, Room.State> {
     public Room() {
         super(new State(List.of(), 0));
         on(Say.class, this::say);
-        on(Show.class, show -> reply(new Screen(state().chat(), left() + " × " + right(), players())));
+        on(Show.class, show -> reply(new Screen(state().chat(), left() + " × " + right())));
         on(
                 TimeIsUp.class,
                 up -> save(new State(state().chat(), state().round() + 1)).thenDone());
         on(PlayersChanged.class, changed -> {
             boolean wasPlaying = isPlaying;
-            isPlaying = !players().isEmpty();
+            isPlaying = context.replicated().presence(id()).count().keys() > 0;
             if (isPlaying != wasPlaying) {
                 resetTimer();
             }
@@ -63,8 +63,10 @@ public final class Room extends DurableEntity<Room, Room.State> {
     private Effect<Void> say(Say say) {
         if (say.text().isBlank()
                 || say.text().length() > MAX_CHARS
-                || say.player().length() > MAX_CHARS) {
-            return rejectWithCode("invalid-line", "A line needs 1 to " + MAX_CHARS + " characters.");
+                || say.player().length() > MAX_NAME_CHARS) {
+            return rejectWithCode(
+                    "invalid-line",
+                    "A line needs 1 to " + MAX_CHARS + " characters, and a name at most " + MAX_NAME_CHARS + ".");
         }
         List<Line> chat = Stream.concat(state().chat().stream(), Stream.of(new Line(say.player(), say.text())))
                 .skip(state().chat().size() / MAX_LINES)
@@ -84,13 +86,6 @@ public final class Room extends DurableEntity<Room, Room.State> {
         } else {
             timers().cancel("round");
         }
-    }
-
-    private List<String> players() {
-        return context.replicated().presence(id()).list().stream()
-                .map(Presence.Entry::key)
-                .distinct()
-                .toList();
     }
 
     private int left() {

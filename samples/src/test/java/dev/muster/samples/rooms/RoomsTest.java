@@ -27,7 +27,7 @@ class RoomsTest {
     }
 
     @Test
-    void the_first_right_answer_scores_until_the_nightly_reset() {
+    void the_first_right_answer_scores_until_the_night_announces_the_winner() {
         ApplicationKit.explore(20, Rooms::nodeBuilder, app -> {
             EntityRef<Room> room = app.entity(Room.class, "lobby");
             EntityRef<Ranking> ranking = app.entity(Ranking.class, Ranking.TODAY);
@@ -43,6 +43,18 @@ class RoomsTest {
             app.settle();
 
             assertThat(ranking.await(new Ranking.Top())).isEmpty();
+            room.await(new Room.Say("cy", answerTo(room.await(new Room.Show()).question())));
+            app.advance(Duration.ofDays(1));
+            app.settle();
+            assertThat(room.await(new Room.Show()).chat())
+                    .filteredOn(line -> line.player().equals("Quizmaster"))
+                    .extracting(Room.Line::text)
+                    .containsExactly("The winner of the day is ann", "The winner of the day is cy");
         });
+    }
+
+    private static String answerTo(String question) {
+        String[] factors = question.split(" × ", -1);
+        return Integer.toString(Integer.parseInt(factors[0]) * Integer.parseInt(factors[1]));
     }
 }
