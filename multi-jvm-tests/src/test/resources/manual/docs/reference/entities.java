@@ -19,3 +19,7 @@ class Cart extends DurableEntity<Cart, Long> {
         super(0L);
     }
 }
+
+class Report extends Workflow<Report, Report.Plan> {
+    record Plan(LocalDate night) {}
+}

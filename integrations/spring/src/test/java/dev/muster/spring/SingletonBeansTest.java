@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.CronSchedule;
 import dev.muster.runtime.EntityContext;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
@@ -48,7 +49,14 @@ class SingletonBeansTest {
         @Bean
         NodeCustomizer jobs() {
             return node -> node.singleton(Clock.class, "c")
-                    .schedule("noon", "0 12 * * *", ZoneOffset.UTC, Clock.class, "c", new Clock.Ring());
+                    .schedule("noon", "0 12 * * *", ZoneOffset.UTC, Clock.class, "c", new Clock.Ring())
+                    .schedule(CronSchedule.of(
+                            "dawn",
+                            "0 6 * * *",
+                            ZoneOffset.UTC,
+                            Clock.class,
+                            day -> "c" + day.getDayOfMonth(),
+                            day -> new Clock.Ring()));
         }
     }
 
@@ -65,7 +73,7 @@ class SingletonBeansTest {
     }
 
     @Test
-    void a_schedule_runs_in_the_kit() {
+    void fixed_and_computed_schedules_run_in_the_kit() {
         new ApplicationContextRunner()
                 .withPropertyValues(TestProperties.START_NODE + "=false")
                 .withUserConfiguration(Application.class)
@@ -75,7 +83,7 @@ class SingletonBeansTest {
                         app.settle();
 
                         assertThat(app.replicated().counters().get("rings").value())
-                                .isEqualTo(2);
+                                .isEqualTo(4);
                     }
                 });
     }
