@@ -544,7 +544,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
         private final List<Singleton<?>> singletons = new ArrayList<>();
         private final List<Schedule<?>> schedules = new ArrayList<>();
         private ViewDeclarations views = ViewDeclarations.NONE;
-        private BiConsumer<Node, Routes> applicationRoutes = (node, routes) -> {};
+        private BiConsumer<Node, Routes> applicationRoutes = NodeDeclarations.NO_ROUTES;
         private @Nullable TlsSettings tls;
         private @Nullable DataSource storeSource;
         private boolean hasCoordination;

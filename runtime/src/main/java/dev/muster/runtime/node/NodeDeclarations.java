@@ -45,6 +45,7 @@ public record NodeDeclarations(
         List<Consumer<Api>> apis,
         ViewDeclarations views,
         Schedules schedules) {
+    public static final BiConsumer<Node, Routes> NO_ROUTES = (node, routes) -> {};
 
     public NodeDeclarations {
         // Map.copyOf would lose the order and reject null values.
