@@ -46,6 +46,12 @@ final class PresenceTimers {
         return queue.isEmpty();
     }
 
+    /** Returns the time until the next action is due, or {@link Long#MAX_VALUE} if there is none. */
+    synchronized long idleNanos() {
+        Timer next = queue.peek();
+        return next == null ? Long.MAX_VALUE : Math.max(0, next.atNanos - nowNanos());
+    }
+
     void runDueActions() {
         removeDue(nowNanos()).forEach(timer -> timer.action.run());
     }

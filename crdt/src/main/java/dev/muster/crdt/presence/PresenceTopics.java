@@ -158,6 +158,11 @@ public final class PresenceTopics implements MembershipObserver {
         return !timers.isEmpty() || visibility.hasHistories();
     }
 
+    /** Returns the time until a tick has something to do, or {@link Long#MAX_VALUE}. */
+    public long idleNanos() {
+        return visibility.hasHistories() ? 0 : timers.idleNanos();
+    }
+
     public void closeLocalSessions() {
         store.removeLocalPresenceSessions();
     }

@@ -60,6 +60,10 @@ final class CrdtGarbageCollector {
 
     private boolean isClaimPending;
     private long nextRunNanos;
+    private long lastRunNanos;
+
+    /** Whether the last collection left nothing to do but future takeovers, and nothing has changed since. */
+    private boolean isComplete;
 
     /** Whether all members were in sync at the last check, with a stable membership that has not changed since. */
     private boolean areDeparturesFinal;
@@ -87,12 +91,18 @@ final class CrdtGarbageCollector {
     void onMembersChanged(long nowNanos, Set<Long> departedReplicas) {
         nextRunNanos = nowNanos;
         areDeparturesFinal = false;
+        isComplete = false;
         claims.clear();
         departedReplicas.forEach(replica -> takeoverAtNanos.put(replica, nowNanos + takeoverDelayNanos));
     }
 
+    void onDataChanged() {
+        isComplete = false;
+    }
+
     /** Tracks the counters to which these local writes added reset or takeover metadata. */
     void onLocalWrite(int shardNumber, CausalContext dots) {
+        onDataChanged();
         keyspace.shard(shardNumber).forEachOwnedWrite(dots, write -> {
             if (write.key().type().isCounter() && PNCounter.isUnsettled(write.content())) {
                 unsettledCounters.add(write.key());
@@ -104,10 +114,12 @@ final class CrdtGarbageCollector {
     SortedSet<Integer> tick(long nowNanos, Collection<Neighbor> neighbors) {
         SortedSet<Integer> writtenShards = new TreeSet<>();
         if (isDue(nowNanos)) {
+            lastRunNanos = nowNanos;
             nextRunNanos = nowNanos + intervalNanos;
             long localHash = agreement.departedHash();
             boolean areAllInSync = !durableWriter.blocksReplicaRetirement(nowNanos) && agreement.areAllInSync(nowNanos);
             areDeparturesFinal = areAllInSync && agreement.isMembershipStable(nowNanos);
+            isComplete = areDeparturesFinal;
             if (areDeparturesFinal && (settled == null || settledDepartedHash != localHash)) {
                 publishSettledReplicas(localHash);
             }
@@ -125,6 +137,18 @@ final class CrdtGarbageCollector {
 
     boolean isDue(long nowNanos) {
         return nowNanos - nextRunNanos >= 0;
+    }
+
+    /** Returns the time until a collection has something to do, as {@link Replicator#idleNanos} defines it. */
+    long idleNanos(long nowNanos) {
+        if (!isComplete || isClaimPending || !unsettledCounters.isEmpty()) {
+            return 0;
+        }
+        return waitingReplicas(lastRunNanos).stream()
+                .filter(replica -> agreement.isFirstMember())
+                .mapToLong(replica -> Math.max(0, takeoverAtNanos.getOrDefault(replica, nowNanos) - nowNanos))
+                .min()
+                .orElse(Long.MAX_VALUE);
     }
 
     private void publishSettledReplicas(long departedHash) {
@@ -207,11 +231,14 @@ final class CrdtGarbageCollector {
                                         : retirementDelta(
                                                 current, key, key.type().isCounter() ? due : departed))));
                 written.add(shardNumber);
+            } else if (!keys.isEmpty()) {
+                isComplete = false;
             }
         }
-        waitingReplicas(nowNanos).stream()
-                .skip(MAX_WAITING_REPLICAS)
-                .forEach(replica -> takeoverAtNanos.put(replica, nowNanos));
+        waitingReplicas(nowNanos).stream().skip(MAX_WAITING_REPLICAS).forEach(replica -> {
+            takeoverAtNanos.put(replica, nowNanos);
+            isComplete = false;
+        });
     }
 
     private Delta claimOrRetire(Collection<Neighbor> neighbors, Shard shard, Key key, CausalContext departed) {

@@ -67,6 +67,10 @@ final class DigestChecks {
         }
     }
 
+    boolean isIdle() {
+        return checks.isEmpty();
+    }
+
     /** Compares the writes that have one of the dots, which must include those of the departed replicas. */
     void start(long nowNanos, Neighbor with, int shard, CausalContext dots, List<AddressedMessage> outgoing) {
         query(nowNanos, with, shard, dots, with.reports.arrivedRound(shard), outgoing);

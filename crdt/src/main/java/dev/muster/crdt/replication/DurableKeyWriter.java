@@ -408,6 +408,17 @@ final class DurableKeyWriter {
         return isDurable(key) && !dots.leq(withoutUnstored(key.shard(), dots));
     }
 
+    /** Returns whether this node has nothing to do with the log until the data or the membership changes. */
+    boolean isIdle() {
+        return !isLogWriter()
+                || (state instanceof Writing writing
+                        && writing.pendingCommit == null
+                        && persistRequests.isEmpty()
+                        && IntStream.range(0, Key.SHARDS)
+                                .allMatch(shard ->
+                                        keyspace.shard(shard).context().leq(writing.planner.coveredContext(shard))));
+    }
+
     /** Returns whether this node is the log writer, and has stored these dots of each shard. */
     boolean hasStored(List<CausalContext> dots) {
         return isLogWriter()

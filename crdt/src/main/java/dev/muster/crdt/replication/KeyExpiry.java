@@ -12,9 +12,11 @@ import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.crdt.keyspace.Keyspace;
 import dev.muster.crdt.keyspace.ValueDeletion;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -46,6 +48,11 @@ final class KeyExpiry {
     private final Keyspace keyspace;
     private final long[] lastScanNanos = new long[Key.SHARDS];
     private final BitSet scannedShards = new BitSet();
+    /** For each shard, the dots that it had when its last scan began. */
+    private final CausalContext[] scannedContexts = new CausalContext[Key.SHARDS];
+    /** For each shard, the wall-clock time at which its first key expires, according to that scan. */
+    private final long[] firstExpiryMillis = new long[Key.SHARDS];
+
     private ExpiringPrefixes prefixes = ExpiringPrefixes.NONE;
     private int nextShard;
     private int work;
@@ -53,9 +60,13 @@ final class KeyExpiry {
     KeyExpiry(long replica, Keyspace keyspace) {
         this.replica = replica;
         this.keyspace = keyspace;
+        Arrays.fill(scannedContexts, CausalContext.EMPTY);
     }
 
     void setPrefixes(ExpiringPrefixes next) {
+        if (!next.equals(prefixes)) {
+            Arrays.fill(scannedContexts, CausalContext.EMPTY);
+        }
         prefixes = next;
     }
 
@@ -67,13 +78,7 @@ final class KeyExpiry {
         for (int count = 0; count < Key.SHARDS && work < WORK_PER_TICK; count++) {
             int shardNumber = nextShard;
             nextShard = (nextShard + 1) % Key.SHARDS;
-            long shortestMillis = Math.min(shortestOfPrefixes, keyspace.shortestTimeToLiveMillis(shardNumber));
-            long intervalMillis = Math.max(
-                    MIN_SCAN_INTERVAL_MILLIS,
-                    Math.min(shortestMillis / SCANS_PER_TIME_TO_LIVE, MAX_SCAN_INTERVAL_MILLIS));
-            if (shortestMillis != Long.MAX_VALUE
-                    && (!scannedShards.get(shardNumber)
-                            || nowNanos - lastScanNanos[shardNumber] >= intervalMillis * 1_000_000)) {
+            if (nanosUntilScan(nowNanos, shardNumber, shortestOfPrefixes) == 0) {
                 scannedShards.set(shardNumber);
                 lastScanNanos[shardNumber] = nowNanos;
                 scan(shardNumber);
@@ -83,10 +88,44 @@ final class KeyExpiry {
         return scanned;
     }
 
+    private long nanosUntilScan(long nowNanos, int shardNumber, long shortestOfPrefixes) {
+        long shortestMillis = Math.min(shortestOfPrefixes, keyspace.shortestTimeToLiveMillis(shardNumber));
+        if (shortestMillis == Long.MAX_VALUE) {
+            return Long.MAX_VALUE;
+        }
+        long intervalMillis = Math.max(
+                MIN_SCAN_INTERVAL_MILLIS, Math.min(shortestMillis / SCANS_PER_TIME_TO_LIVE, MAX_SCAN_INTERVAL_MILLIS));
+        return scannedShards.get(shardNumber)
+                ? Math.max(0, intervalMillis * 1_000_000 - (nowNanos - lastScanNanos[shardNumber]))
+                : 0;
+    }
+
+    /** Returns the time until a scan can find a changed or an expired key, or {@link Long#MAX_VALUE}. */
+    long idleNanos(long nowNanos) {
+        long shortestOfPrefixes = prefixes.shortestMillis();
+        long nowMillis = keyspace.wallMillis();
+        long idleNanos = Long.MAX_VALUE;
+        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
+            long scanNanos = nanosUntilScan(nowNanos, shardNumber, shortestOfPrefixes);
+            if (scanNanos >= idleNanos) {
+                continue;
+            }
+            if (!keyspace.shard(shardNumber).context().equals(scannedContexts[shardNumber])) {
+                idleNanos = scanNanos;
+            } else if (scannedShards.get(shardNumber) && firstExpiryMillis[shardNumber] != Long.MAX_VALUE) {
+                long expiryNanos = TimeUnit.MILLISECONDS.toNanos(firstExpiryMillis[shardNumber] - nowMillis);
+                idleNanos = Math.min(idleNanos, Math.max(scanNanos, expiryNanos));
+            }
+        }
+        return idleNanos;
+    }
+
     /** Visits the top-level names. The keys of one name are adjacent, including its hidden ones. */
     private void scan(int shardNumber) {
         Shard shard = keyspace.shard(shardNumber);
         long nowMillis = keyspace.wallMillis(); // After the snapshot, so that it is later than every write in it.
+        scannedContexts[shardNumber] = shard.context();
+        firstExpiryMillis[shardNumber] = Long.MAX_VALUE;
         List<DotStore> group = new ArrayList<>();
         shard.forEachKeyFrom(LOWEST_KEY, writes -> {
             work++;
@@ -135,7 +174,8 @@ final class KeyExpiry {
         } else if (sinceMillis.isEmpty()) {
             write(stamps.key(), current -> new ExpiryStamp(nowMillis, hash).added(current, replica, name));
         } else if (nowMillis - sinceMillis.getAsLong() < millis) {
-            return;
+            int shardNumber = stamps.key().shard();
+            firstExpiryMillis[shardNumber] = Math.min(firstExpiryMillis[shardNumber], sinceMillis.getAsLong() + millis);
         } else if (ownTime != null && !values.isEmpty()) {
             // The time to live stays for another scan, so that it still applies to a concurrent write.
             values.forEach(this::remove);

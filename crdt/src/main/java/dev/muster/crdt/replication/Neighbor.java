@@ -87,6 +87,16 @@ final class Neighbor {
         this.nextQueryNanos = nowNanos;
     }
 
+    /** Returns whether this node has nothing to send to the neighbor, to ask it, or to fetch from it. */
+    boolean isIdle() {
+        return !isUnreachable
+                && !awaitsSummary
+                && queue.isEmpty()
+                && shardsToVerify.isEmpty()
+                && reports.shardsToQuery.isEmpty()
+                && reports.awaitedShards().isEmpty();
+    }
+
     void markMayDiffer() {
         mayDiffer = true;
         quietRounds = 0;

@@ -204,6 +204,19 @@ public final class Replicator {
         return outgoing;
     }
 
+    /**
+     * Returns for how long ticks would do nothing but send summaries, unless a write, a request, a message or a
+     * membership event arrives: zero if there is work, and {@link Long#MAX_VALUE} if there never will be. Call it after
+     * a tick, while no request is pending. A simulation that can see that all replicas are equal skips those ticks.
+     */
+    public long idleNanos(long nowNanos) {
+        if (!neighbors.values().stream().allMatch(Neighbor::isIdle) || !digests.isIdle() || !durableWriter.isIdle()) {
+            return 0;
+        }
+        long collectorNanos = garbageCollector.idleNanos(nowNanos);
+        return agreement.isFirstMember() ? Math.min(collectorNanos, expiry.idleNanos(nowNanos)) : collectorNanos;
+    }
+
     private void reportWaits(SlowWaits waits) {
         join.reportWaits(neighbors.values(), waits);
         transfers.reportWaits(waits);
@@ -222,6 +235,7 @@ public final class Replicator {
     /** Queues dots that came from the log or a hand-over, and any local writes that merging them took. */
     private void onMerged(int shardNumber, CausalContext dots) {
         peers.forEach(peer -> peer.queue.addPending(shardNumber, dots));
+        garbageCollector.onDataChanged();
         onLocalWrite(shardNumber);
     }
 
@@ -480,6 +494,7 @@ public final class Replicator {
                 peers.forEach(peer -> peer.queue.addPending(shardDelta.shard(), newDots));
             }
         }
+        garbageCollector.onDataChanged();
         outgoing.add(new AddressedMessage(from.node, new ReplicationMessage.Ack(deltas.batchId())));
     }
 

@@ -29,6 +29,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,13 +47,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs the production replicator in the virtual time of a test kit, in place of {@link ReplicatorActor}. It ticks
- * quickly only while there is work. Not thread safe, except for the handles.
+ * Runs the production replicator in the virtual time of a test kit, in place of {@link ReplicatorActor}.
+ *
+ * <p>A tick and a summary each visit all shards, which would make idle time expensive. A replica therefore ticks quickly
+ * only after an input and while it is {@linkplain #isBusy busy}, and slowly while it has other work or differs from
+ * another replica. Otherwise its summaries could only confirm that, so it sleeps until the next input, or until an
+ * expiry, a takeover or a presence timer is due.
+ *
+ * <p>Not thread safe, except for the handles.
  */
 public final class SimulatedReplica implements HandleContext.Replication, LogTask.Handler {
     private static final Logger LOG = OneLineLogger.of(SimulatedReplica.class);
     private static final CrdtSettings SETTINGS = CrdtSettings.lan();
-    private static final Duration RESTING_INTERVAL = Duration.ofMillis(500);
+    private static final Duration RESTING_INTERVAL = Duration.ofMillis(250);
+    private static final int CLOCK_CHECKS_PER_SLEEP = 16;
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
     // The ids of promises are positive.
@@ -73,7 +81,6 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
 
     private KnownMembers members = KnownMembers.EMPTY;
     private Runnable onStarted = () -> {};
-    private long lastWorkNanos;
 
     /** Only the latest scheduled tick runs. */
     private long tickNumber;
@@ -100,6 +107,9 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
         void schedule(Duration delay, boolean isRoutine, Runnable task);
 
         void send(NodeId to, boolean isRoutine, Consumer<SimulatedReplica> arrival);
+
+        /** Returns the replicas of all members, including this one. */
+        Collection<SimulatedReplica> members();
 
         <T> CompletableFuture<T> newFuture();
     }
@@ -272,31 +282,66 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
     }
 
     private void recordWork() {
-        lastWorkNanos = host.nanoTime();
         if (isResting) {
-            scheduleTick();
+            isResting = false;
+            scheduleTick(SETTINGS.flushInterval(), false);
         }
     }
 
-    private void scheduleTick() {
+    private void scheduleTick(Duration delay, boolean isRoutine) {
         long number = ++tickNumber;
-        isResting = !isWaiting() && host.nanoTime() - lastWorkNanos >= RESTING_INTERVAL.toNanos();
-        host.schedule(
-                isResting ? RESTING_INTERVAL : SETTINGS.flushInterval(), isResting && !topics.needsTicks(), () -> {
-                    if (number == tickNumber && !isStopped) {
-                        topics.tick(host.nanoTime());
-                        hasUnsentWrites = false;
-                        store.setWakeUp(this::onWritten);
-                        store.drainDirtyShards(replicator::onLocalWrite);
-                        if (hasUnstoredWrites && !isAwaitingStore) { // Only this tells when they are stored.
-                            hasUnstoredWrites = false;
-                            isAwaitingStore = true;
-                            replicator.requestFlush(host.nanoTime(), STORED_ID, Level.STORED, START_TIMEOUT);
-                        }
-                        advance();
-                        scheduleTick();
-                    }
-                });
+        host.schedule(delay, isRoutine, () -> {
+            if (number == tickNumber && !isStopped) {
+                tick();
+            }
+        });
+    }
+
+    private void tick() {
+        isResting = true;
+        topics.tick(host.nanoTime());
+        hasUnsentWrites = false;
+        store.setWakeUp(this::onWritten);
+        store.drainDirtyShards(replicator::onLocalWrite);
+        if (hasUnstoredWrites && !isAwaitingStore) { // Only this tells when they are stored.
+            hasUnstoredWrites = false;
+            isAwaitingStore = true;
+            replicator.requestFlush(host.nanoTime(), STORED_ID, Level.STORED, START_TIMEOUT);
+        }
+        advance();
+        if (isBusy()) {
+            recordWork();
+        } else if (isResting) {
+            rest();
+        }
+    }
+
+    private void rest() {
+        long replicatorNanos = replicator.idleNanos(host.nanoTime());
+        long presenceNanos = topics.idleNanos();
+        if (replicatorNanos == 0
+                || presenceNanos == 0
+                || !host.members().stream().allMatch(this::hasSameData)) {
+            scheduleTick(RESTING_INTERVAL, !topics.needsTicks());
+            return;
+        }
+        if (replicatorNanos != Long.MAX_VALUE && host.members().size() == 1) {
+            // This is an EntityKit, whose wall clock can jump past an expiry.
+            replicatorNanos = Math.max(RESTING_INTERVAL.toNanos(), replicatorNanos / CLOCK_CHECKS_PER_SLEEP);
+        }
+        long sleepNanos = Math.min(replicatorNanos, presenceNanos);
+        if (sleepNanos != Long.MAX_VALUE) {
+            scheduleTick(Duration.ofNanos(sleepNanos), false);
+        }
+    }
+
+    private boolean hasSameData(SimulatedReplica other) {
+        for (int shard = 0; shard < Key.SHARDS; shard++) {
+            if (store.shard(shard).hash(0) != other.store.shard(shard).hash(0)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private void advance() {

@@ -13,6 +13,7 @@ import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import dev.muster.sharding.testkit.simulation.Trace;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -193,6 +194,11 @@ public final class SimulatedReplication {
                     arrival.accept(receiver);
                 }
             });
+        }
+
+        @Override
+        public Collection<SimulatedReplica> members() {
+            return members.values();
         }
 
         @Override
