@@ -16,7 +16,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -37,6 +36,9 @@ final class KeyExpiry {
     private static final int SCANS_PER_TIME_TO_LIVE = 16;
     private static final long MIN_SCAN_INTERVAL_MILLIS = 1000;
     private static final long MAX_SCAN_INTERVAL_MILLIS = 3_600_000;
+
+    /** Keeps the time until an expiry from overflowing in nanoseconds. */
+    private static final long MAX_IDLE_MILLIS = Long.MAX_VALUE / 2_000_000;
 
     /** No further shard is scanned in a tick once this much work is done. Visiting a key counts as one. */
     private static final int WORK_PER_TICK = 100_000;
@@ -113,8 +115,8 @@ final class KeyExpiry {
             if (!keyspace.shard(shardNumber).context().equals(scannedContexts[shardNumber])) {
                 idleNanos = scanNanos;
             } else if (scannedShards.get(shardNumber) && firstExpiryMillis[shardNumber] != Long.MAX_VALUE) {
-                long expiryNanos = TimeUnit.MILLISECONDS.toNanos(firstExpiryMillis[shardNumber] - nowMillis);
-                idleNanos = Math.min(idleNanos, Math.max(scanNanos, expiryNanos));
+                long leftMillis = Math.max(0, Math.min(firstExpiryMillis[shardNumber] - nowMillis, MAX_IDLE_MILLIS));
+                idleNanos = Math.min(idleNanos, Math.max(scanNanos, leftMillis * 1_000_000));
             }
         }
         return idleNanos;

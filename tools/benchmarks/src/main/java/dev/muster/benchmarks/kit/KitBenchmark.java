@@ -9,12 +9,15 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 import java.util.Map;
 
 /**
  * The {@code kit} case. Explores a transfer between two accounts under all kinds of faults, with one virtual day per
  * seed. The first exploration is reported separately, because a test usually runs in a JVM that has not warmed up.
+ * Then measures what one increment of a replicated counter adds to the CPU time of the next virtual hour.
  */
 public final class KitBenchmark {
     private KitBenchmark() {}
@@ -69,6 +72,52 @@ public final class KitBenchmark {
             sheet.add(cell, "seeds per second", "muster", seeds / seconds);
             sheet.add(cell, "faults per seed", "muster", (double) faultCount / seeds);
         }
+        for (int round = 0; round <= rounds; round++) {
+            for (CounterUse use : CounterUse.values()) {
+                double millis = measureHourMillis(Math.max(1, seeds / 5), use);
+                if (round > 0) {
+                    String cell = "an hour with 60 requests, " + use.label;
+                    sheet.reportProgress(cell);
+                    sheet.add(cell, "CPU ms", "muster", millis);
+                }
+            }
+        }
+    }
+
+    private enum CounterUse {
+        NONE("no replicated data"),
+        FIRST("first increment"),
+        LATER("later increment");
+
+        final String label;
+
+        CounterUse(String label) {
+            this.label = label;
+        }
+    }
+
+    /** The first increment of a run also pays for the replicas, which start and join on their first use. */
+    private static double measureHourMillis(int seeds, CounterUse use) {
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        long cpuNanos = 0;
+        for (int seed = 0; seed < seeds; seed++) {
+            try (ApplicationKit app = ApplicationKit.of(node(), seed)) {
+                if (use == CounterUse.LATER) {
+                    app.replicated().counters().get("visits").increment();
+                }
+                app.advance(Duration.ofMinutes(1));
+                long startNanos = threads.getCurrentThreadCpuTime();
+                if (use != CounterUse.NONE) {
+                    app.replicated().counters().get("visits").increment();
+                }
+                for (int minute = 0; minute < 60; minute++) {
+                    app.entity(Account.class, "a").await(new Account.Add(1));
+                    app.advance(Duration.ofMinutes(1));
+                }
+                cpuNanos += threads.getCurrentThreadCpuTime() - startNanos;
+            }
+        }
+        return (double) cpuNanos / 1e6 / seeds;
     }
 
     private static Map<InjectedFault, Long> explore(int seeds) {
