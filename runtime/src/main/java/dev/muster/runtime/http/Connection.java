@@ -351,13 +351,16 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
     private void writeLast(LastHttpContent content) {
         whenWritten(channel.writeAndFlush(content), () -> {
             server.onRequest(); // Its client may send the next one at once.
-            if (isLastRequest || server.isDraining()) {
+            if (isLastRequest) {
                 closeGracefully();
             } else {
                 enter(State.IDLE);
                 resumeReading();
             }
             endRequest();
+            if (server.isDraining()) {
+                closeIfIdle();
+            }
         });
     }
 
@@ -393,10 +396,15 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
         writeLast(LastHttpContent.EMPTY_LAST_CONTENT);
     }
 
+    /**
+     * However long the connection has been idle, a request may be on its way. Its client could not tell a silent close
+     * from a crash after the request has run, so that request is refused in advance, and discarded if it arrives.
+     */
     @Override
     public void closeIfIdle() {
         if (state == State.IDLE) {
-            channel.close();
+            isHead = false;
+            refuse(Refusal.stopping());
         }
     }
 

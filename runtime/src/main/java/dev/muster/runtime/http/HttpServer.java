@@ -6,6 +6,7 @@ import dev.muster.runtime.memory.HttpMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
@@ -13,7 +14,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -45,7 +45,7 @@ public final class HttpServer implements AutoCloseable {
 
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
 
-    /** A stopping server closes idle connections only after this long without a request, which might be crossing. */
+    /** A stopping server closes idle connections only after this long without a request, so that few have to be repeated. */
     private static final Duration QUIET_PERIOD = Duration.ofMillis(300);
 
     private final ServerSettings settings;
@@ -60,7 +60,7 @@ public final class HttpServer implements AutoCloseable {
     private volatile boolean keepsAlive = true;
     private volatile boolean isDraining;
     private volatile @Nullable EventLoopGroup eventLoops;
-    private volatile @Nullable Channel listener;
+    private volatile @Nullable Listener listener;
     private volatile long lastRequestNanos = System.nanoTime() - QUIET_PERIOD.toNanos();
 
     /** An HTTP connection or a WebSocket. */
@@ -106,7 +106,7 @@ public final class HttpServer implements AutoCloseable {
         eventLoops = loops;
         ChannelFuture binding = new ServerBootstrap()
                 .group(loops)
-                .channel(NioServerSocketChannel.class)
+                .channelFactory((ChannelFactory<Listener>) Listener::new)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childOption(ChannelOption.RCVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator(512, 2048, 16 << 10))
                 .childHandler(new ChannelInitializer<SocketChannel>() {
@@ -121,7 +121,7 @@ public final class HttpServer implements AutoCloseable {
             close();
             throw binding.cause() instanceof IOException failure ? failure : new IOException(binding.cause());
         }
-        listener = binding.channel();
+        listener = (Listener) binding.channel();
         return ((InetSocketAddress) binding.channel().localAddress()).getPort();
     }
 
@@ -218,12 +218,16 @@ public final class HttpServer implements AutoCloseable {
 
     /**
      * Stops listening, and goes on serving the open connections until their clients have moved, for at most two seconds.
-     * Then closes those that are idle. The others close after their response.
+     * Then closes those that are idle, with a refusal for a request that may be on its way. The others close after their response.
      */
     public void beginDrain() throws InterruptedException {
-        Channel bound = listener;
-        if (bound != null) { // This comes first, because it resets the connections that have not been accepted.
-            bound.close().awaitUninterruptibly(FLUSH_TIMEOUT.toMillis());
+        Listener bound = listener;
+        if (bound != null && bound.isOpen()) { // This comes first, because clients reconnect when keep-alive ends.
+            try {
+                bound.stop(FLUSH_TIMEOUT);
+            } catch (IOException e) {
+                LOG.warn("Failed to accept the last connections of a stopping HTTP server", e);
+            }
         }
         endKeepAlive();
         long startNanos = System.nanoTime();

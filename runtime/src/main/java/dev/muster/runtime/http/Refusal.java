@@ -68,6 +68,11 @@ public final class Refusal extends RuntimeException {
         return new Refusal(Reason.TOO_SLOW, "A request must arrive within " + limitMillis + " ms of its first byte.");
     }
 
+    /** Status 408 lets a client repeat a request that it has in transit (RFC 9110, section 15.5.9). */
+    static Refusal stopping() {
+        return new Refusal(Reason.TOO_SLOW, "This node is shutting down, and no longer waits for a request.");
+    }
+
     public Reason reason() {
         return reason;
     }

@@ -288,7 +288,9 @@ class ApiServerLimitsTest {
 
         CompletableFuture<Void> closed = CompletableFuture.runAsync(node::close);
 
+        assertThat(idle.read().status()).isEqualTo(408);
         assertThat(idle.readToEnd()).isEmpty();
+        idle.close();
         assertThat(watcher.readToEnd()).endsWith("0\r\n\r\n");
         await().atMost(PATIENCE)
                 .untilAsserted(() ->
@@ -298,6 +300,24 @@ class ApiServerLimitsTest {
         assertThat(last.summary()).isEqualTo("200 \"open\"");
         assertThat(last.headers()).containsEntry("Connection", "close");
         closed.join();
+    }
+
+    @Test
+    void a_request_that_crosses_the_closing_of_its_idle_connection_is_reported_as_not_applied() throws IOException {
+        node = builder().start();
+        RawClient idle = connect();
+        idle.send(GET).read();
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(node::close);
+
+        RawClient.Response refusal = idle.read();
+        String rest = idle.send(post("Gate/a/Pass", "")).readToEnd();
+        idle.close();
+        closed.join();
+
+        assertThat(refusal.summary()).startsWith("408 ").contains("\"outcome\":\"not-applied\"");
+        assertThat(refusal.headers()).containsEntry("Connection", "close").containsKey("Muster-Response");
+        assertThat(rest).isEmpty();
+        assertThat(waiting).hasValue(0);
     }
 
     @Test
