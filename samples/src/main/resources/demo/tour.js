@@ -5,8 +5,12 @@ import { control, launcher } from "./sources.js";
 
 const STEP_TIMEOUT_MILLIS = 90000;
 const READING_MILLIS = 3500;
+const RESTORE_ATTEMPTS = 3;
 
-/** Plays the tour until it ends or `signal` is aborted. `current` returns the latest model, with the panels' results. */
+/**
+ * Plays the tour until it ends or `signal` is aborted. `current` returns the latest model, with the panels' results.
+ * If a step fails, the tour undoes its faults before it throws. After an abort, the cluster is left to the visitor.
+ */
 export async function playTour(current, say, signal) {
   const sleep = async (millis) => {
     await new Promise((resolve) => setTimeout(resolve, millis));
@@ -23,16 +27,29 @@ export async function playTour(current, say, signal) {
   };
   const find = (name) => current().nodes.find((node) => node.name === name);
   const alive = () => current().nodes.filter((node) => !node.hasEnded);
+  const tools = { current, alive, find, say, sleep, until };
+  try {
+    await playSteps(tools);
+  } catch (failure) {
+    signal.throwIfAborted();
+    say("", "A step has failed, so the tour restores the network and the nodes.");
+    await restoreAfterFailure(tools);
+    throw failure;
+  }
+}
+
+async function playSteps(tools) {
+  const { current, alive, find, say, sleep, until } = tools;
   const isSettled = ({ orphans }) => alive().length >= 3 && alive().every((node) => node.hasLease && !node.status) && orphans === 0;
 
   say("membership", "Each node probes another five times a second. The green arc is its lease, which a majority keeps renewing.");
-  await restore(current, alive, until);
+  await restore(tools, current().isCut);
   await sleep(READING_MILLIS);
   await until(isSettled);
 
   const [near, far] = [alive()[0].name, alive().at(-1).name];
   if (launcher.canCut) {
-    await playPartition(near, far, { alive, find, say, sleep, until });
+    await playPartition(near, far, tools);
   } else {
     say("sharding", `This machine cannot cut the network, so the tour skips the partition. ${far} stops, and joins again.`);
     await control(`stop/${far}`);
@@ -83,9 +100,21 @@ async function playPartition(near, far, { alive, find, say, sleep, until }) {
   say("sharding", `The network is back. ${far} restarts, joins as a new member, and takes over its share of the ring.`);
 }
 
-/** Undoes what the visitor has done, because the tour needs three healthy nodes. */
-async function restore(current, alive, until) {
-  if (current().isCut) {
+/** A control that got no reply may have taken effect, and on a busy machine the repairs can time out too. */
+async function restoreAfterFailure(tools) {
+  for (let attempt = 1; attempt <= RESTORE_ATTEMPTS; attempt++) {
+    await tools.sleep(READING_MILLIS); // Lets the model catch up with the last control.
+    try {
+      return await restore(tools, launcher.canCut);
+    } catch {
+      // The visitor is shown the failure of the step.
+    }
+  }
+}
+
+/** Undoes what the visitor or a failed tour has done, so that there are three healthy nodes. */
+async function restore({ current, alive, until }, mayBeCut) {
+  if (mayBeCut) {
     await control("heal");
   }
   for (const { name } of alive().filter((node) => node.state === "paused")) {

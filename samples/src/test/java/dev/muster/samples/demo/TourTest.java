@@ -1,0 +1,60 @@
+package dev.muster.samples.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Plays the page's tour in Node.js, against a fake cluster and a virtual clock. */
+class TourTest {
+    private static final Path NODE = Path.of("/usr/bin/node");
+
+    @TempDir
+    private Path folder;
+
+    @ParameterizedTest
+    @CsvSource({
+        "true, cut, timeout",
+        "true, cut, no-reply",
+        "false, stop, no-reply",
+        "false, kill, timeout",
+        "false, kill, no-reply"
+    })
+    void a_step_that_fails_leaves_no_fault_behind(boolean canCut, String control, String trouble) throws IOException {
+        assertThat(play(canCut, control, trouble)).isEqualTo("failed running running running");
+    }
+
+    @Test
+    void a_visitor_who_takes_over_finds_the_cluster_as_it_was() throws IOException {
+        assertThat(play(true, "cut", "abort")).isEqualTo("failed running running cut");
+    }
+
+    private String play(boolean canCut, String control, String trouble) throws IOException {
+        assumeTrue(Files.isExecutable(NODE), "needs the package nodejs");
+        for (String resource : List.of("/demo/tour.js", "/tour/fake-page.js", "/tour/play.js")) {
+            try (InputStream in = TourTest.class.getResourceAsStream(resource)) {
+                Files.copy(in, folder.resolve(resource.substring(resource.lastIndexOf('/') + 1)));
+            }
+        }
+        for (String module : List.of("model.js", "replicas.js", "sources.js")) {
+            Files.writeString(folder.resolve(module), "export * from './fake-page.js';");
+        }
+        Files.writeString(folder.resolve("package.json"), "{\"type\": \"module\"}");
+        Process process = new ProcessBuilder(NODE.toString(), "play.js", String.valueOf(canCut), control, trouble)
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .start();
+        try (InputStream out = process.getInputStream()) {
+            return new String(out.readAllBytes(), StandardCharsets.UTF_8).strip();
+        }
+    }
+}

@@ -1,0 +1,43 @@
+// Stands in for all modules that tour.js imports, with a cluster that changes at once and a virtual clock.
+// Arguments: whether the network can be cut, the control at which the trouble begins, and the kind of trouble.
+const [canCut, troubleAt, trouble] = process.argv.slice(2);
+
+let nowMillis = 0;
+Date.now = () => nowMillis;
+globalThis.setTimeout = (callback, millis) => setImmediate(() => callback((nowMillis += millis)));
+
+const start = (name) => ({ name, state: "running", hasLease: true });
+let nodes = ["n1", "n2", "n3"].map(start);
+let isStuck = false;
+let lostReplies = 0;
+
+export const launcher = { canCut: canCut === "true" };
+export const listNames = () => "";
+export const write = async () => {};
+export const abort = new AbortController();
+
+export async function control(path) {
+  const [action, name] = path.split("/");
+  if (lostReplies > 0 && lostReplies--) {
+    throw new Error("not handled");
+  }
+  const change = (state) => Object.assign(nodes.find((node) => node.name === name), state);
+  ({
+    cut: () => change({ cutOff: true }),
+    stop: () => change({ state: "stopped", hasEnded: true }),
+    kill: () => change({ state: "killed", hasEnded: true }),
+    heal: () => nodes.forEach((node) => (node.cutOff = false)),
+    add: () => (nodes = nodes.map((node) => (node.hasEnded ? start(node.name) : node))),
+  })[action]();
+  if (action === troubleAt) {
+    isStuck = true;
+    if (trouble === "abort") {
+      abort.abort();
+    } else if (trouble === "no-reply") {
+      lostReplies = 1;
+      throw new Error("no reply");
+    }
+  }
+}
+
+export const current = () => ({ nodes, isCut: nodes.some((node) => node.cutOff), orphans: isStuck ? 1 : 0, sharesByName: new Map() });
