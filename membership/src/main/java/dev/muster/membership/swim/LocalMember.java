@@ -12,7 +12,9 @@ final class LocalMember {
     private static final int MIN_LEAVE_RECIPIENTS = 4;
 
     private final SwimState state;
-    private boolean isExpelled;
+
+    /** Whether this node has been expelled, or has announced that it has left. */
+    private boolean isGone;
 
     LocalMember(SwimState state) {
         this.state = state;
@@ -32,6 +34,7 @@ final class LocalMember {
     }
 
     void announceLeft() {
+        isGone = true;
         sendToRandomMembers(state.self.withFinalStatus(Status.LEFT));
     }
 
@@ -81,12 +84,12 @@ final class LocalMember {
     }
 
     /**
-     * Emits {@link SwimOutput.Expelled} at most once. LEFT is ignored while this node is leaving, because it is
-     * expected then.
+     * Emits {@link SwimOutput.Expelled} at most once, and not after this node has announced that it has left, which its
+     * peers echo. LEFT is also ignored while this node is leaving, because it is expected then.
      */
     private void expel(MemberState update) {
-        if (!isExpelled && !(update.status() == Status.LEFT && state.self.isLeaving())) {
-            isExpelled = true;
+        if (!isGone && !(update.status() == Status.LEFT && state.self.isLeaving())) {
+            isGone = true;
             state.emit(new SwimOutput.Expelled(update));
         }
     }

@@ -347,6 +347,16 @@ class RestartAndRemovalTest {
     }
 
     @Test
+    void a_node_that_stops_before_it_has_joined_is_not_expelled_by_the_echo_of_its_departure() {
+        node.among(2, 3);
+        node.swim.remove(node.nowNanos, node.swim.self());
+
+        node.hear(2, alive(OWN).withFinalStatus(Status.LEFT));
+
+        assertThat(only(SwimOutput.Expelled.class, node.outputs)).isEmpty();
+    }
+
+    @Test
     void a_leaving_node_is_not_expelled_by_its_own_left_status() {
         node.among(2, 3);
         node.swim.leave(node.nowNanos);
