@@ -300,6 +300,12 @@ public final class NodeStartup {
                 new Readiness(),
                 recorder.timeline());
         NodeHooks hooks = new NodeHooks(shutdown::closeFirst, resources::add);
+        if (plan.settings().web().port() < 0
+                && !application.declarations().routes().equals(NodeDeclarations.NO_ROUTES)) {
+            OneLineLogger.of(Node.class)
+                    .info(
+                            "This node has routes but no web server. Set muster.web-port, unless another server serves them");
+        }
         NodePages pages = new NodePages(
                 services,
                 hooks,
@@ -405,12 +411,7 @@ public final class NodeStartup {
     }
 
     private void startWebServer() {
-        if (plan.settings().web().port() < 0
-                && !application.declarations().routes().equals(NodeDeclarations.NO_ROUTES)) {
-            OneLineLogger.of(Node.class)
-                    .info(
-                            "This node has routes but no web server. Set muster.web-port, unless another server serves them");
-        }
+
         try {
             components.pages().start();
         } catch (IOException e) {
