@@ -57,6 +57,7 @@ class ApiTest {
             "dev.muster.runtime.coordination.Term",
             "dev.muster.runtime.health",
             "dev.muster.runtime.timeline",
+            "dev.muster.runtime.web.AsyncHandler",
             "dev.muster.runtime.web.EventStream",
             "dev.muster.runtime.web.EventsHandler",
             "dev.muster.runtime.web.Exchange",
