@@ -49,10 +49,10 @@ import org.slf4j.Logger;
 /**
  * Runs the production replicator in the virtual time of a test kit, in place of {@link ReplicatorActor}.
  *
- * <p>A tick and a summary each visit all shards, which would make idle time expensive. A replica therefore ticks quickly
- * only after an input and while it is {@linkplain #isBusy busy}, and slowly while it has other work or differs from
- * another replica. Otherwise its summaries could only confirm that, so it sleeps until the next input, or until an
- * expiry, a takeover or a presence timer is due.
+ * <p>A tick and a summary each visit all shards, which would make idle time expensive. A replica therefore ticks
+ * quickly only after an input and while it is {@linkplain #isBusy busy}, and slowly while it has other work or differs
+ * from another replica. Otherwise its summaries could find nothing to repair, so it sleeps until the next input, or
+ * until an expiry, a takeover or a presence timer is due.
  *
  * <p>Not thread safe, except for the handles.
  */

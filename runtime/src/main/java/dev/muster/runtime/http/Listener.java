@@ -12,8 +12,8 @@ import java.util.List;
  * A listening socket that can stop without breaking the calls of clients that have just connected.
  *
  * <p>Closing a listening socket resets the connections that have not been accepted, whose clients may have sent a
- * request. And while the socket is registered with a selector, the JDK puts off the closing until the next selection, so
- * the kernel goes on queuing connections after {@code close()} has completed.
+ * request. And while the socket is registered with a selector, the JDK puts off the closing until the next selection,
+ * so the kernel goes on queuing connections after {@code close()} has completed.
  */
 final class Listener extends NioServerSocketChannel {
     /** Linux's default limit of the accept queue. */
