@@ -40,4 +40,9 @@ export async function control(path) {
   }
 }
 
-export const current = () => ({ nodes, isCut: nodes.some((node) => node.cutOff), orphans: isStuck ? 1 : 0, sharesByName: new Map() });
+export const current = () => ({
+  nodes,
+  isCut: nodes.some((node) => node.cutOff),
+  orphans: isStuck ? 1 : 0,
+  sharesByName: new Map(),
+});

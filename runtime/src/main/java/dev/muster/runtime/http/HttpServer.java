@@ -45,7 +45,7 @@ public final class HttpServer implements AutoCloseable {
 
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(2);
 
-    /** A stopping server closes idle connections only after this long without a request, so that few have to be repeated. */
+    /** A stopping server closes idle connections only after this long without a request, which might be crossing. */
     private static final Duration QUIET_PERIOD = Duration.ofMillis(300);
 
     private final ServerSettings settings;
@@ -218,7 +218,8 @@ public final class HttpServer implements AutoCloseable {
 
     /**
      * Stops listening, and goes on serving the open connections until their clients have moved, for at most two seconds.
-     * Then closes those that are idle, with a refusal for a request that may be on its way. The others close after their response.
+     * Then closes those that are idle, with a refusal for a request that may be on its way. The others close after
+     * their response.
      */
     public void beginDrain() throws InterruptedException {
         Listener bound = listener;
