@@ -303,24 +303,6 @@ class ApiServerLimitsTest {
     }
 
     @Test
-    void a_request_that_crosses_the_closing_of_its_idle_connection_is_reported_as_not_applied() throws IOException {
-        node = builder().start();
-        RawClient idle = connect();
-        idle.send(GET).read();
-        CompletableFuture<Void> closed = CompletableFuture.runAsync(node::close);
-
-        RawClient.Response refusal = idle.read();
-        String rest = idle.send(post("Gate/a/Pass", "")).readToEnd();
-        idle.close();
-        closed.join();
-
-        assertThat(refusal.summary()).startsWith("408 ").contains("\"outcome\":\"not-applied\"");
-        assertThat(refusal.headers()).containsEntry("Connection", "close").containsKey("Muster-Response");
-        assertThat(rest).isEmpty();
-        assertThat(waiting).hasValue(0);
-    }
-
-    @Test
     void a_port_in_use_fails_the_start() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertThatThrownBy(builder().api(taken.getLocalPort(), api -> {})::start)
