@@ -37,7 +37,8 @@ class MetricsPageTest {
     private static final MarkdownPage MICROMETER_ONLY = PAGE.between("Request histograms", "Failure detector events");
 
     /** Tags whose values come from the application or its deployment, so that the page cannot list them. */
-    private static final Set<String> OPEN_TAGS = Set.of("version", "node", "type", "consumer", "limit", "view");
+    private static final Set<String> OPEN_TAGS =
+            Set.of("schedule", "version", "node", "type", "consumer", "limit", "view");
 
     private static List<Metric> nodeMetrics;
     private static List<Row> meters;
