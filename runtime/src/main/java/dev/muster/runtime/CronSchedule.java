@@ -52,10 +52,8 @@ public final class CronSchedule {
     }
 
     /**
-     * Returns a schedule that sends no request while the previous one is unanswered, because its job fails or is slow.
-     * Only the latest occurrence waits, and is sent within 20 seconds of the answer. By default, every occurrence is sent.
-     *
-     * <p>A workflow answers {@code start} at once, so use {@code run} to wait for its end.
+     * Returns a schedule that sends no request while the previous one is unanswered, or its workflow has not ended. Only
+     * the latest occurrence waits, and is sent a few seconds after that. By default, every occurrence is sent.
      */
     public CronSchedule withoutBacklog() {
         return new CronSchedule(definition.withoutBacklog());

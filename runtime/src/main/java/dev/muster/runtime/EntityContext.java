@@ -14,7 +14,6 @@ import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.Update;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.pipe.OwnedResources;
@@ -181,9 +180,9 @@ public final class EntityContext<E extends Entity<E>> {
                         EntityContext::isBaseline));
     }
 
-    /** The first element of a subscription describes the present, unless it is an event, a message or a session. */
+    /** The first element of a subscription describes the present, unless it reports that somebody is there. */
     private static boolean isBaseline(Object first) {
-        return first instanceof Presence.Diff diff ? diff.isEmpty() : !(first instanceof Update.Item<?>);
+        return !(first instanceof Presence.Diff diff) || diff.isEmpty();
     }
 
     /**

@@ -219,6 +219,50 @@ class CronScheduleTest {
     }
 
     @Test
+    void a_workflow_that_takes_most_of_its_period_misses_no_occurrence_through_restarts() {
+        CronSchedule tight = CronSchedule.of(
+                "tight",
+                "*/5 * * * *",
+                ZoneOffset.UTC,
+                Report.class,
+                time -> time.toLocalTime().toString(),
+                time -> Report.run(new Report.Plan(time.toString(), 4)));
+        try (ApplicationKit app = ApplicationKit.of(node().schedule(tight.withoutBacklog()), 1)) {
+            app.advance(Duration.ofMinutes(32));
+            app.restart();
+            app.advance(Duration.ofMinutes(29));
+
+            assertThat(runs).hasSize(12);
+            assertThat(warnings.messages()).isEmpty();
+        }
+    }
+
+    @Test
+    void a_running_workflow_holds_back_the_next_one_through_a_restart_and_is_not_started_again() {
+        CronSchedule slow = CronSchedule.of(
+                "slow",
+                "*/5 * * * *",
+                ZoneOffset.UTC,
+                Report.class,
+                time -> time.toLocalTime().toString(),
+                time -> Report.run(new Report.Plan(time.toLocalTime().toString(), 30)));
+        try (ApplicationKit app = ApplicationKit.of(node().schedule(slow.withoutBacklog()), 1)) {
+            app.advance(Duration.ofMinutes(7));
+            app.restart();
+            app.advance(Duration.ofMinutes(10));
+            assertThat(warnings.messages()).singleElement().asString().contains("[slow] skips");
+
+            app.switchTo(node());
+            app.advance(Duration.ofHours(1));
+            app.entity(Report.class, "00:05").await(Report.forget());
+            app.switchTo(node().schedule(slow.withoutBacklog()));
+            app.advance(Duration.ofMinutes(1));
+
+            assertThat(runs).containsExactly("00:05", "01:15");
+        }
+    }
+
+    @Test
     void a_function_that_throws_or_returns_null_costs_only_its_occurrence() {
         CronSchedule flawed = everyFiveMinutes(time -> switch (time.getMinute()) {
             case 10 -> throw new StackOverflowError();

@@ -3,17 +3,21 @@ package dev.muster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Update;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,9 +74,108 @@ class ErasedFollowerTest {
         }
     }
 
+    /** Stores what it follows: a counter, and a room's events after its stored position. */
+    static final class Archive extends DurableEntity<Archive, Archive.Kept> {
+        record Kept(long position, List<String> lines) {}
+
+        record Keep(long position, String line) implements Request<Archive, Void> {}
+
+        record Lines() implements Request<Archive, List<String>> {}
+
+        record Close() implements Request<Archive, Void> {}
+
+        private final EntityContext<Archive> context = EntityContext.of(this);
+
+        Archive() {
+            super(new Kept(0, List.of()));
+            on(Lines.class, get -> reply(state().lines()));
+            on(Close.class, close -> forget().thenDone());
+            on(
+                    Keep.class,
+                    keep -> save(new Kept(
+                                    Math.max(keep.position(), state().position()),
+                                    Stream.concat(state().lines().stream(), Stream.of(keep.line()))
+                                            .toList()))
+                            .thenDone());
+        }
+
+        @Override
+        protected void onActivate() {
+            switch (id()) {
+                case "counter" ->
+                    context.follow("it", context.replicated().counters().get("c"), value -> new Keep(0, "c" + value));
+                case "topic" ->
+                    context.follow(
+                            "it",
+                            topic("mail", String.class),
+                            update ->
+                                    new Keep(0, update instanceof Update.Item<String> item ? item.value() : "marker"));
+                default ->
+                    context.follow(
+                            "it",
+                            context.eventsOf(Room.class, "r").after(state().position()),
+                            update -> new Keep(update.position().sequenceNr(), "event"));
+            }
+        }
+    }
+
+    private static Collected<List<String>> eraseAndWatch(ApplicationKit app, String id) {
+        EntityRef<Archive> archive = app.entity(Archive.class, id);
+        archive.await(new Archive.Keep(0, "old"));
+        app.settle();
+        archive.await(new Archive.Close());
+        Collected<List<String>> lines = app.collect(archive.watch(new Archive.Lines()));
+        app.injectFaults(InjectedFault.HAND_OFF);
+        app.advance(TICK.multipliedBy(5));
+        app.settle();
+        assertThat(app.ids(Archive.class)).as("stored after a mere watch").isEmpty();
+        return lines;
+    }
+
+    @Test
+    void the_current_value_is_stored_only_once_it_has_changed() {
+        ApplicationKit.explore(10, () -> node(Remember.ENTITIES), app -> {
+            Collected<List<String>> lines = eraseAndWatch(app, "counter");
+
+            app.replicated().counters().get("c").add(1);
+            app.settle();
+
+            assertThat(lines.elements()).last().isEqualTo(List.of("c0", "c1"));
+        });
+    }
+
+    @Test
+    void the_markers_of_a_feed_are_stored_only_with_its_next_message() {
+        ApplicationKit.explore(10, () -> node(Remember.ENTITIES), app -> {
+            Collected<List<String>> lines = eraseAndWatch(app, "topic");
+
+            app.await(app.topic("mail", String.class).publish("new"));
+            app.settle();
+
+            assertThat(lines.elements()).last().isEqualTo(List.of("marker", "new"));
+        });
+    }
+
+    @Test
+    void old_events_are_stored_only_after_a_request_has_revived_the_entity() {
+        try (ApplicationKit app = ApplicationKit.of(node(Remember.ENTITIES), 1)) {
+            app.entity(Room.class, "r").await(new Room.Note("a"));
+            app.entity(Room.class, "r").await(new Room.Note("b"));
+            Collected<List<String>> lines = eraseAndWatch(app, "history");
+
+            app.entity(Archive.class, "history").await(new Archive.Lines());
+            app.settle();
+
+            assertThat(lines.elements())
+                    .last()
+                    .isEqualTo(Collections.nCopies(app.events(Room.class, "r").size(), "event"));
+        }
+    }
+
     private static Node.Builder node(Remember remember) {
         return Node.named("rooms")
                 .topics()
+                .entity(Archive.class, Archive::new)
                 .entity(Room.class, Room::new, EntitySettings.defaults().withRemember(remember));
     }
 

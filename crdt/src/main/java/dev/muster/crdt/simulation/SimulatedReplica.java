@@ -60,7 +60,7 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
     private static final Logger LOG = OneLineLogger.of(SimulatedReplica.class);
     private static final CrdtSettings SETTINGS = CrdtSettings.lan();
     private static final Duration RESTING_INTERVAL = Duration.ofMillis(250);
-    private static final int CLOCK_CHECKS_PER_SLEEP = 16;
+
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
     // The ids of promises are positive.
@@ -281,6 +281,11 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
         });
     }
 
+    /** Ends a sleep, because the wall clock may have jumped past an expiry. */
+    public void onClockSet() {
+        recordWork();
+    }
+
     private void recordWork() {
         if (isResting) {
             isResting = false;
@@ -325,10 +330,7 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
             scheduleTick(RESTING_INTERVAL, !topics.needsTicks());
             return;
         }
-        if (replicatorNanos != Long.MAX_VALUE && host.members().size() == 1) {
-            // This is an EntityKit, whose wall clock can jump past an expiry.
-            replicatorNanos = Math.max(RESTING_INTERVAL.toNanos(), replicatorNanos / CLOCK_CHECKS_PER_SLEEP);
-        }
+
         long sleepNanos = Math.min(replicatorNanos, presenceNanos);
         if (sleepNanos != Long.MAX_VALUE) {
             scheduleTick(Duration.ofNanos(sleepNanos), false);

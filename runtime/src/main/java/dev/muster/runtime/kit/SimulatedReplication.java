@@ -46,6 +46,7 @@ public final class SimulatedReplication {
 
     private SimulatedReplication(SimulatedCluster cluster) {
         this.cluster = cluster;
+        cluster.scheduler().onClockSet(() -> members.values().forEach(SimulatedReplica::onClockSet));
         testReplica = joinTest();
         if (cluster.testNode().application() instanceof DeclaredApplication) { // An EntityKit has one replica.
             Stream.concat(cluster.runningNodes().stream(), cluster.replacedNodes().stream())

@@ -33,6 +33,7 @@ final class ScheduleDriver<E extends Entity<E>> {
     private final Host host;
     private final Function<Runnable, Future<?>> functionThreads;
     private final ScheduleReports reports;
+    private final long declaredMillis;
 
     private volatile long failedOccurrenceMillis = Terms.NO_OCCURRENCE;
 
@@ -51,6 +52,7 @@ final class ScheduleDriver<E extends Entity<E>> {
         this.host = host;
         this.functionThreads = functionThreads;
         this.reports = reports;
+        this.declaredMillis = host.platform().currentTimeMillis();
     }
 
     void start() {
@@ -75,7 +77,8 @@ final class ScheduleDriver<E extends Entity<E>> {
     }
 
     private Terms termsFor(long occurrenceMillis) {
-        return new Terms(typeName, schedule.fixedJob() != null, schedule.allowsBacklog(), occurrenceMillis);
+        return new Terms(
+                typeName, schedule.fixedJob() != null, schedule.allowsBacklog(), occurrenceMillis, declaredMillis);
     }
 
     private void send(Advance call, long failures) {

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
@@ -51,6 +52,9 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
     /** A changed schedule still sends an occurrence that was missed while the new release took over. */
     private static final Duration CHANGE_LOOKBACK = Duration.ofMinutes(1);
 
+    /** How often the callers return while an occurrence is waiting for the previous job. */
+    private static final Duration WAITING_INTERVAL = Duration.ofSeconds(2);
+
     private static final Duration MAX_ASK_TIMEOUT = Duration.ofHours(1);
     private static final String OTHER_RELEASE = "the schedule runs on a node of another release";
 
@@ -63,8 +67,27 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
     private IntSupplier unansweredCount = () -> 0;
     private Instant declaredUntil = Instant.MIN;
 
-    /** The occurrences up to {@code untilMillis} are done. The recurrence is empty until the schedule has started. */
-    public record Progress(String recurrence, long untilMillis) {}
+    /** The last occurrence whose workflow is known to have ended. */
+    private volatile long endedMillis;
+
+    private Instant reportedWait = Instant.MIN;
+
+    /**
+     * The occurrences up to {@code untilMillis} are done. The recurrence is empty until the schedule has started. For a
+     * workflow without a backlog, a line with the id of its last run follows, which earlier releases take for a change of
+     * the schedule.
+     */
+    public record Progress(String recurrence, long untilMillis) {
+        boolean isOf(Advance call) {
+            return recurrence.split("\n", 2)[0].equals(call.recurrence());
+        }
+
+        @Nullable
+        String lastWorkflowId() {
+            int lineEnd = recurrence.indexOf('\n');
+            return lineEnd < 0 ? null : recurrence.substring(lineEnd + 1);
+        }
+    }
 
     /**
      * Sends the job if it is due, and replies with the time of the next call. If an occurrence is due whose job the
@@ -128,14 +151,18 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
         reports.onDeclared(id());
 
         Recurrence recurrence = own == null ? Recurrence.fromStoredText(call.recurrence()) : own.recurrence();
-        Instant since = doneUntil(call, now);
+        Instant since = doneUntil(call, terms, now);
         Instant first = recurrence.nextAfter(since);
-        boolean isBusy = unansweredCount.getAsInt() > 0 || openAsks.get() > 0;
+        boolean isBusy = unansweredCount.getAsInt() > 0 || openAsks.get() > 0 || mayWorkflowBeRunning(terms);
         Instant soon = now.plus(CALL_INTERVAL);
         if (first.isAfter(now)) {
             return replyWithoutSending(call, since, (isBusy ? earlierOf(first, soon) : first).toEpochMilli());
         } else if (isBusy && !terms.allowsBacklog()) {
-            return replyWithoutSending(call, since, soon.toEpochMilli());
+            if (!recurrence.nextAfter(first).isAfter(now) && !first.equals(reportedWait)) {
+                reportedWait = first;
+                reports.onOccurrenceSkipped(id(), first);
+            }
+            return replyWithoutSending(call, since, now.plus(WAITING_INTERVAL).toEpochMilli());
         }
 
         Instant latest = recurrence.latestBetween(first, now);
@@ -147,7 +174,8 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
         if (job == null) {
             return reject(OTHER_RELEASE);
         }
-        Persisted<Progress> write = save(new Progress(call.recurrence(), occurrence.toEpochMilli()));
+        String lastRun = !terms.allowsBacklog() && job.request() instanceof WorkflowStart<?> ? "\n" + job.id() : "";
+        Persisted<Progress> write = save(new Progress(call.recurrence() + lastRun, occurrence.toEpochMilli()));
         if (occurrence.isAfter(first)) {
             write = write.thenRun(saved -> reports.onOccurrencesMerged(id()));
         }
@@ -161,16 +189,51 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
                 && own.allowsBacklog() == terms.allowsBacklog();
     }
 
-    private Instant doneUntil(Advance call, Instant now) {
+    private Instant doneUntil(Advance call, Terms terms, Instant now) {
         Instant stored = Instant.ofEpochMilli(state().untilMillis());
-        return state().recurrence().equals(call.recurrence())
-                ? stored
-                : Collections.max(List.of(stored, state().recurrence().isEmpty() ? now : now.minus(CHANGE_LOOKBACK)));
+        Instant start = state().recurrence().isEmpty()
+                ? earlierOf(now, Instant.ofEpochMilli(terms.declaredMillis()))
+                : now.minus(CHANGE_LOOKBACK);
+        return state().isOf(call) ? stored : Collections.max(List.of(stored, start));
+    }
+
+    /** Asks the last workflow for its status, unless that is known. The answer counts for the next call. */
+    private boolean mayWorkflowBeRunning(Terms terms) {
+        String lastId = state().lastWorkflowId();
+        long lastMillis = state().untilMillis();
+        EntityType<?> type = findType(terms);
+        if (lastId == null
+                || endedMillis == lastMillis
+                || terms.allowsBacklog()
+                || type == null
+                || !Workflow.class.isAssignableFrom(type.type())) {
+            return false;
+        }
+        Object unused = statusOf(type.type(), lastId).thenAccept(status -> {
+            if (status.isOver()
+                    || status.phase() == WorkflowStatus.Phase.NEW) { // Its start was answered, so it has been erased.
+                endedMillis = lastMillis;
+            }
+        });
+        return true;
+    }
+
+    @SuppressWarnings("unchecked") // The receiver is a workflow.
+    private <E extends Entity<E>> CompletionStage<WorkflowStatus> statusOf(Class<E> type, String workflowId) {
+        Request<?, WorkflowStatus> query = Workflow.status();
+        return entity(type, workflowId).ask((Request<E, WorkflowStatus>) query);
+    }
+
+    private @Nullable EntityType<?> findType(Terms terms) {
+        return declared.types().stream()
+                .filter(type -> type.name().equals(terms.typeName()))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Stores where a new or changed schedule begins. */
     private Effect<Long> replyWithoutSending(Advance call, Instant since, long millis) {
-        return state().recurrence().equals(call.recurrence())
+        return state().isOf(call)
                 ? reply(millis)
                 : save(new Progress(call.recurrence(), since.toEpochMilli())).thenReply(saved -> millis);
     }
@@ -181,12 +244,8 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
 
     /** Returns the caller's job, or null if this node's release lacks its entity type or request. */
     private @Nullable Job<?> decode(Advance call, Terms terms) {
-        for (EntityType<?> type : declared.types()) {
-            if (type.name().equals(terms.typeName())) {
-                return decodeAs(call, type);
-            }
-        }
-        return null;
+        EntityType<?> type = findType(terms);
+        return type == null ? null : decodeAs(call, type);
     }
 
     @SuppressWarnings("unchecked") // The protocol of a type has only its requests.
@@ -204,12 +263,18 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
         return ((OutsideTarget<?>) receiver).protocol();
     }
 
-    /** An entity that stores nothing cannot recognize a repeated message, so its request is sent only once. */
+    /**
+     * An entity that stores nothing cannot recognize a repeated message, so its request is sent only once. A workflow is
+     * only started, because a {@code run} would stay in the outbox, and be sent again, for as long as it runs.
+     */
+    @SuppressWarnings("unchecked") // The plan is that of the receiver.
     private <E extends Entity<E>> Persisted<Progress> send(
             Job<E> job, Instant occurrence, Terms terms, Persisted<Progress> write) {
         EntityRef<E> receiver = entity(job.type(), job.id());
-        if (job.request() instanceof WorkflowStart<?>) {
-            return write.thenSend(receiver, job.request()).thenRun(saved -> reportIfFinished(job, occurrence));
+        if (job.request() instanceof WorkflowStart<?> workflow) {
+            Request<?, WorkflowStatus> start = Workflow.start(workflow.plan());
+            return write.thenSend(receiver, (Request<E, WorkflowStatus>) start)
+                    .thenRun(saved -> reportIfFinished(job, occurrence));
         } else if (Stream.<Class<?>>of(DurableEntity.class, EventSourcedEntity.class, Workflow.class)
                 .anyMatch(stored -> stored.isAssignableFrom(job.type()))) {
             return write.thenSend(receiver, job.request());
@@ -224,17 +289,12 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
         });
     }
 
-    /** The reply to {@code run} is the same for a new workflow and for a finished one, so this asks for the status. */
-    @SuppressWarnings("unchecked") // The receiver is a workflow.
-    private <E extends Entity<E>> void reportIfFinished(Job<E> job, Instant occurrence) {
+    private void reportIfFinished(Job<?> job, Instant occurrence) {
         String name = id();
-        Request<?, WorkflowStatus> query = Workflow.status();
-        Object unused = entity(job.type(), job.id())
-                .ask((Request<E, WorkflowStatus>) query)
-                .thenAccept(status -> {
-                    if (status.isOver() && status.since().isBefore(occurrence)) {
-                        reports.onWorkflowFinished(name, occurrence, job);
-                    }
-                });
+        Object unused = statusOf(job.type(), job.id()).thenAccept(status -> {
+            if (status.isOver() && status.since().isBefore(occurrence)) {
+                reports.onWorkflowFinished(name, occurrence, job);
+            }
+        });
     }
 }

@@ -51,6 +51,13 @@ final class ScheduleReports {
         }
     }
 
+    void onOccurrenceSkipped(String schedule, Instant occurrence) {
+        LOG.warn(
+                "The schedule [{}] skips its occurrence of {}, because its previous job has not finished. Only the latest occurrence waits for that job",
+                schedule,
+                occurrence);
+    }
+
     void onOccurrencesMerged(String schedule) {
         mergedRequests.merge(schedule, 1L, Long::sum);
     }

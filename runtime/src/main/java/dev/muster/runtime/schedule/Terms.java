@@ -6,8 +6,10 @@ package dev.muster.runtime.schedule;
  * longer name, and rejects the call unless it declares the schedule itself.
  *
  * @param occurrenceMillis the occurrence for which the job of the call was computed, or {@link #NO_OCCURRENCE}
+ * @param declaredMillis since when the caller has declared a computed schedule. A new one starts then, even if an old
+ *     release has rejected its first calls
  */
-record Terms(String typeName, boolean isFixed, boolean allowsBacklog, long occurrenceMillis) {
+record Terms(String typeName, boolean isFixed, boolean allowsBacklog, long occurrenceMillis, long declaredMillis) {
     static final long NO_OCCURRENCE = 0;
 
     /** It cannot be part of a type name, because it ends that name in a persistence id. */
@@ -16,11 +18,18 @@ record Terms(String typeName, boolean isFixed, boolean allowsBacklog, long occur
     static Terms parse(String text) {
         String[] parts = text.split("\\" + SEPARATOR, -1);
         return parts.length == 1
-                ? new Terms(text, true, true, NO_OCCURRENCE)
-                : new Terms(parts[0], false, Boolean.parseBoolean(parts[1]), Long.parseLong(parts[2]));
+                ? new Terms(text, true, true, NO_OCCURRENCE, Long.MAX_VALUE)
+                : new Terms(
+                        parts[0],
+                        false,
+                        Boolean.parseBoolean(parts[1]),
+                        Long.parseLong(parts[2]),
+                        Long.parseLong(parts[3]));
     }
 
     String text() {
-        return isFixed ? typeName : typeName + SEPARATOR + allowsBacklog + SEPARATOR + occurrenceMillis;
+        return isFixed
+                ? typeName
+                : typeName + SEPARATOR + allowsBacklog + SEPARATOR + occurrenceMillis + SEPARATOR + declaredMillis;
     }
 }

@@ -207,12 +207,18 @@ public final class NodeViews implements AutoCloseable {
         return views.all().stream().map(this::report).toList();
     }
 
-    @Override
-    public synchronized void close() {
+    /** Stops the background work. Queries and watches go on, because entities use them until they are handed off. */
+    synchronized void stopWorkers() {
         isClosed = true;
         if (removals != null) {
             removals.close();
         }
+        views.all().forEach(view -> views.setAssigned(view, false));
+    }
+
+    @Override
+    public void close() {
+        stopWorkers();
         views.close();
     }
 

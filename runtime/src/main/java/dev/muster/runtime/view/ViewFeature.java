@@ -14,6 +14,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
 
 /** Plugs the views into a node. */
@@ -41,7 +44,8 @@ public final class ViewFeature implements NodeFeature {
         NodeViews views =
                 new NodeViews(node.system().classicSystem(), tables, node.hasStore(), declarations.database());
         opened = views;
-        hooks.closeLast().accept(views);
+        hooks.closeLast().accept(views::stopWorkers);
+        closeAfterHandOff(node.system(), views);
         hooks.whenJoined()
                 .add(() -> views.start(
                         node.membership(), node.sharding().localShards().keySet()));
@@ -60,6 +64,16 @@ public final class ViewFeature implements NodeFeature {
         hooks.adminCommands().put("/muster/views/rebuild", endpoints::rebuild);
         hooks.clusterProblems().put("viewProblems", endpoints::findProblems);
         hooks.consoleReports().put("views", () -> ViewsReport.of(AdminJson.toTree(endpoints.listViews())));
+    }
+
+    /** The coordinated shutdown may time out, or may have begun already, so the termination closes the views too. */
+    private static void closeAfterHandOff(ActorSystem<?> system, NodeViews views) {
+        CoordinatedShutdown.get(system)
+                .addTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate(), "muster-close-views", () -> {
+                    views.close();
+                    return CompletableFuture.completedFuture(Done.done());
+                });
+        Object unused = system.getWhenTerminated().thenRun(views::close);
     }
 
     private static void addMetrics(MetricList metrics, List<ViewReport> views) {

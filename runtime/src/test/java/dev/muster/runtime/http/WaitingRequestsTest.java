@@ -43,7 +43,7 @@ class WaitingRequestsTest {
                 "/a%20b",
                 "c=d",
                 Map.of("X-User", List.of("é", "")),
-                InetAddress.getByName("::1"),
+                InetAddress.getByAddress(new byte[16]),
                 List.of(certificate));
 
         RequestHead decoded = RequestHeadCodec.decode(RequestHeadCodec.encode(request));

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.crdt.Presence;
 import dev.muster.runtime.Node;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -53,8 +54,8 @@ class PresenceTrafficTest {
         Presence room = node.presence(name);
         try {
             for (int member = 0; member < MEMBERS; member++) {
-                SocketChannel page = SocketChannel.open(
-                        new InetSocketAddress("127.0.0.1", node.webAddress().getPort()));
+                SocketChannel page = SocketChannel.open(new InetSocketAddress(
+                        InetAddress.getLoopbackAddress(), node.webAddress().getPort()));
                 page.write(StandardCharsets.US_ASCII.encode(
                         "GET /" + name + "/player-" + member + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
                 page.configureBlocking(false);
@@ -86,10 +87,11 @@ class PresenceTrafficTest {
 
     private long readAll() throws IOException {
         long bytes = 0;
-        for (SocketChannel page : bytesByPage.keySet()) {
+        for (Map.Entry<SocketChannel, Long> entry : bytesByPage.entrySet()) {
+            SocketChannel page = entry.getKey();
             for (int read = page.read(buffer.clear()); read > 0; read = page.read(buffer.clear())) {
                 bytes += read;
-                bytesByPage.merge(page, (long) read, Long::sum);
+                entry.setValue(entry.getValue() + read);
             }
         }
         return bytes;

@@ -9,6 +9,9 @@ import java.util.List;
 public final class EndOfDay extends Workflow<EndOfDay, EndOfDay.Plan> {
     private static final String HOST = "Quizmaster";
 
+    /** The limit of a key in a fan-out. Visitors choose the ids of rooms. */
+    private static final int MAX_ID_CHARS = 200;
+
     /** The limit of one fan-out. A larger game would start a child workflow for each page of ids. */
     private static final int MAX_ROOMS = 1000;
 
@@ -25,6 +28,7 @@ public final class EndOfDay extends Workflow<EndOfDay, EndOfDay.Plan> {
         step(
                         "list",
                         plan -> callBlocking(key -> context.ids(Room.class).stream()
+                                .filter(id -> id.length() <= MAX_ID_CHARS)
                                 .limit(MAX_ROOMS)
                                 .toList()))
                 .when(plan -> !plan.best().isEmpty())

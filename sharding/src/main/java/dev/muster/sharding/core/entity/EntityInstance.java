@@ -11,6 +11,7 @@ import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.watch.UpdateLog;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -134,6 +135,17 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     /** Starts the timers that a dormant entity holds, because something other than a read has happened to it. */
     public void releaseTimers() {
         turns.releaseTimers();
+    }
+
+    /** Returns whether the entity is erased, and nothing but reads has happened to it since it was activated. */
+    public boolean isOnlyRead() {
+        HeldOutputs held = turns.heldOutputs();
+        return held != null && held.isOnlyRead();
+    }
+
+    /** Runs an action once, when {@link #isOnlyRead} stops being true. */
+    public void whenNoLongerOnlyRead(Runnable action) {
+        Objects.requireNonNull(turns.heldOutputs()).holdAction(action);
     }
 
     /** Returns whether the last turn is performed only when its dormant entity has been revived. */

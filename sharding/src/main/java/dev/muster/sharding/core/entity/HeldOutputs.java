@@ -2,14 +2,18 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The outputs of a dormant instance that wait until the entity is revived. Not thread safe. */
 final class HeldOutputs {
     /** The outputs that start a timer, by its key. The delays begin with their release. */
     private final Map<String, BehaviorOutput> timers = new LinkedHashMap<>();
+
+    private final Set<Runnable> actions = new LinkedHashSet<>();
 
     private boolean areTimersReleased;
     private @Nullable Turn reviving;
@@ -26,11 +30,21 @@ final class HeldOutputs {
         return !areTimersReleased && output.tryHoldWhileDormant(timers);
     }
 
-    /** Returns the held timers, and holds no further ones. */
+    boolean isOnlyRead() {
+        return !areTimersReleased;
+    }
+
+    void holdAction(Runnable action) {
+        actions.add(action);
+    }
+
+    /** Runs the held actions, returns the held timers, and holds no further ones. */
     List<BehaviorOutput> releaseTimers() {
         List<BehaviorOutput> released = List.copyOf(timers.values());
         timers.clear();
         areTimersReleased = true;
+        actions.forEach(Runnable::run);
+        actions.clear();
         return released;
     }
 

@@ -298,6 +298,11 @@ final class TurnRunner {
         return held != null && held.reviving() != null;
     }
 
+    @Nullable
+    HeldOutputs heldOutputs() {
+        return held;
+    }
+
     void releaseTimers() {
         if (held != null) {
             held.releaseTimers().forEach(timer -> perform(new Turn(instance, null), timer));

@@ -1,13 +1,13 @@
 package dev.muster.sharding.core.pipe;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.Update;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
-import dev.muster.sharding.core.behavior.BehaviorOutput.Repeat;
-import dev.muster.sharding.core.behavior.BehaviorOutput.Schedule;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.FeatureInput;
 import dev.muster.sharding.core.entity.Turn;
+import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.subscription.FollowedSource;
 import java.time.Duration;
@@ -23,6 +23,9 @@ import org.slf4j.Logger;
  * One subscription of an entity, and also its message in the mailbox. It requests an element only when the previous one
  * has been handled, so a busy entity falls behind instead of filling its queue. The publisher may call it from any
  * thread. The simple name of this class is a documented metric and span label.
+ *
+ * <p>An erased entity that is only read must stay erased. Subscribing alone yields elements, such as the current value or
+ * old events, so the write of such an element is withheld, and its handler runs again once something has happened.
  */
 final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
     private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
@@ -33,6 +36,7 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
     private final long resumeAtNanos;
     private final Runnable onEnded;
     private final AtomicBoolean isQueued = new AtomicBoolean();
+    private final Runnable wakeUp = this::signal;
 
     private volatile Flow.@Nullable Subscription subscription;
     private volatile @Nullable T element;
@@ -45,6 +49,15 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
 
     /** Whether no element has been handled yet. Only the entity's thread uses it. */
     private boolean isFirst = true;
+
+    /** Whether a feed has reported that it starts from now, so that its items are no history. */
+    private boolean isLive;
+
+    /** The element whose write is withheld. A later marker replaces it, if the feed is live. */
+    private @Nullable T withheld;
+
+    /** Whether nothing has been requested after the withheld element, because history follows it. */
+    private boolean isPaused;
 
     Followed(EntityInstance instance, FollowedSource<T> source, UpdateBackoffs backoffs, Runnable onEnded) {
         this.instance = instance;
@@ -131,16 +144,49 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         boolean wasEnded = isEnded; // Read first, so that the last element cannot arrive unseen.
         T next = element;
         Throwable cause = failure;
-        if (next != null) {
-            if (!isFirst || !source.isBaseline().test(next)) {
-                instance.releaseTimers();
+        if (next != null && isNews(next)) {
+            instance.releaseTimers();
+        }
+        T earlier = withheld;
+        if (earlier != null && !instance.isOnlyRead()) {
+            runTurn(() -> source.request().apply(earlier), this::resume, () -> {});
+        } else if (next != null) {
+            runTurn(() -> source.request().apply(next), () -> consume(next, false), () -> consume(next, true));
+        } else if (!wasEnded || earlier != null) {
+            isQueued.set(false);
+            if (element != null) {
+                signal();
             }
-            runTurn(() -> source.request().apply(next), this::requestNext);
-        } else if (wasEnded && cause != null) {
-            runTurn(() -> source.onFailure().apply(cause), this::end);
-        } else if (wasEnded) {
+        } else if (cause != null) {
+            runTurn(() -> source.onFailure().apply(cause), this::end, () -> isQueued.set(false));
+        } else {
             end();
         }
+    }
+
+    /** Returns whether an element reports something that has happened since the subscription began. */
+    private boolean isNews(T next) {
+        return next instanceof Update<?>
+                ? isLive && next instanceof Update.Item<?>
+                : !isFirst || !source.isBaseline().test(next);
+    }
+
+    private void consume(T handled, boolean isWithheld) {
+        isFirst = false;
+        isLive |= handled instanceof Update.Started<?>;
+        element = null;
+        if (isWithheld) {
+            withheld = handled;
+            isPaused = handled instanceof Update<?> && !isLive;
+        }
+        awaitNext(!isPaused);
+    }
+
+    private void resume() {
+        boolean wasPaused = isPaused;
+        withheld = null;
+        isPaused = false;
+        awaitNext(wasPaused);
     }
 
     private void end() {
@@ -149,15 +195,13 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         }
     }
 
-    private void requestNext() {
-        isFirst = false;
-        element = null;
+    private void awaitNext(boolean shouldRequest) {
         isQueued.set(false);
         Flow.Subscription current = subscription;
         try {
-            if (isEnded) {
+            if (isEnded || element != null) {
                 signal();
-            } else if (current != null && !isCanceled) {
+            } else if (shouldRequest && current != null && !isCanceled) {
                 current.request(1);
             }
         } catch (Throwable thrown) {
@@ -165,8 +209,8 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         }
     }
 
-    /** Runs the handler, and then {@code onHandled} unless the request has been queued for another attempt. */
-    private void runTurn(Supplier<Object> request, Runnable onHandled) {
+    /** Runs the handler, and then one of the two actions, unless the request has been queued for another attempt. */
+    private void runTurn(Supplier<Object> request, Runnable onHandled, Runnable onWithheld) {
         EntityMailbox mailbox = instance.mailbox();
         mailbox.markUsed();
         isPostponed = false;
@@ -184,8 +228,12 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         };
         List<BehaviorOutput> outputs = turn.runHandler(
                 Followed.class, TraceContext.NONE, () -> instance.behavior().receiveFrom("a subscription", request));
-        if (outputs.stream().anyMatch(output -> output instanceof Schedule || output instanceof Repeat)) {
-            instance.releaseTimers(); // The handler continues its work with that timer.
+        if (instance.isOnlyRead() && instance.behavior().hasPendingWrite()) {
+            turn.discardEffects();
+            turn.endObservation(Result.REFUSED, null);
+            instance.whenNoLongerOnlyRead(wakeUp);
+            onWithheld.run();
+            return;
         }
         turn.perform(outputs);
         FeatureInput finish = current -> {

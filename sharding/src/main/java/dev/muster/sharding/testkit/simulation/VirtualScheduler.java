@@ -80,6 +80,7 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     private long busyAtNanos;
 
     private Instant wallClockOrigin = START;
+    private Runnable onClockSet = () -> {};
     private long nowNanos;
     private long timerCount;
     private long busySecond;
@@ -203,6 +204,12 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
      */
     public void setWallClock(Instant now) {
         wallClockOrigin = now.minusNanos(nowNanos);
+        onClockSet.run();
+    }
+
+    /** Sets the action for code that outlasts a restart of the nodes, and sleeps until a wall-clock time. */
+    public void onClockSet(Runnable action) {
+        onClockSet = action;
     }
 
     @Override
