@@ -10,9 +10,13 @@ const room = `/rooms/${encodeURIComponent(query.get("room") || "lobby")}`;
 const seat = `${room}/players/${encodeURIComponent(player)}`;
 element("player").textContent = player;
 
-listen(seat, {}); // The player is present for as long as this stream is open.
-listen(`${room}/online`, { message: (count) => (element("online").textContent = count.keys) });
-listen(`${room}/players`, { members: (members) => showList("players", members.map((member) => member.key)) });
+// The player is present for as long as this stream is open.
+listen(seat, {
+  members(members) {
+    element("online").textContent = members.length;
+    showList("players", members.map((member) => member.key));
+  },
+});
 listen("/ranking", { message: (ranks) => showList("ranking", ranks.map((rank) => `${rank.player}: ${rank.points}`)) });
 listen(room, {
   message({ chat, question }) {

@@ -5,6 +5,7 @@ const MIN_BACKOFF_MILLIS = 1000;
 const MAX_BACKOFF_MILLIS = 30000;
 const MAX_STREAM_SILENCE_MILLIS = 45000; // Three keep-alive comments.
 const MAX_SOCKET_SILENCE_MILLIS = 25000; // Two heartbeats, and some more.
+const MAX_HANDSHAKE_MILLIS = 8000;
 const MAX_ATTEMPT_MILLIS = 35000;
 const MAX_MESSAGE_BYTES = 16384;
 const SOCKET_PAUSE_MILLIS = 60000;
@@ -26,7 +27,7 @@ const streams = new EventTarget();
  *
  * All handlers are optional:
  *   message, started, gap, failed  get the parsed JSON of each such event
- *   members                        gets the whole list of a room after each message of diffsOf or joining
+ *   members                        gets the whole list of a room after each message of diffsOf, joiningWithDiffs or joining
  *   disconnected                   is called whenever the connection is lost or an attempt to connect fails
  *   connected                      is called whenever a response starts
  *   refused                        gets a status such as 403, after which no further attempt is made
@@ -305,7 +306,8 @@ class Socket {
   static async open(base, socketPath, cookies) {
     const url = base.replace(/^http/, "ws") + socketPath;
     const failures = failuresByUrl.get(url);
-    if (failures?.allowed <= 0 && performance.now() < failures.untilMillis) {
+    const isPaused = failures?.allowed <= 0;
+    if (isPaused && performance.now() < failures.untilMillis) {
       return null;
     }
     let socket = [...sockets].find((known) => known.url === url && !known.isRetired);
@@ -315,6 +317,9 @@ class Socket {
       } catch {
         return null; // The browser forbids the socket.
       }
+    }
+    if (isPaused) {
+      return null; // No stream waits for this attempt. If it succeeds, later ones use the socket.
     }
     socket.isStale ||= socket.cookies !== cookies;
     if (await socket.opened) {
@@ -335,11 +340,12 @@ class Socket {
     this.opened = new Promise((resolve) => (this.settle = resolve));
     this.#webSocket.onopen = () => {
       this.isOpen = true;
+      this.#expectMessage();
       this.settle(true);
     };
     this.#webSocket.onmessage = ({ data }) => this.#receive(new Uint8Array(data));
-    this.#webSocket.onclose = () => this.#fail(this.isOpen);
-    this.#expectMessage();
+    this.#webSocket.onclose = this.#webSocket.onerror = () => this.#fail(this.isOpen); // A policy that blocks it causes no close.
+    this.#timer = setTimeout(() => this.#fail(true), MAX_HANDSHAKE_MILLIS);
     sockets.add(this);
   }
 
@@ -386,7 +392,7 @@ class Socket {
     clearTimeout(this.#timer);
     this.isOpen = false;
     sockets.delete(this);
-    this.#webSocket.onmessage = this.#webSocket.onclose = this.#webSocket.onopen = null;
+    this.#webSocket.onmessage = this.#webSocket.onclose = this.#webSocket.onerror = this.#webSocket.onopen = null;
     this.#webSocket.close();
     this.settle(false);
     [...this.#responses.keys()].forEach((id) => this.#end(id, new Error("The socket has closed")));

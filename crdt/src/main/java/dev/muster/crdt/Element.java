@@ -67,9 +67,22 @@ public record Element<T>(Function<T, byte[]> encode, Function<byte[], T> decode)
      * @param parse the inverse of {@code format}
      */
     public static <T> Element<T> text(Function<T, String> format, Function<String, T> parse) {
-        return new Element<>(
-                value -> encodeUtf8(format.apply(value)),
-                bytes -> parse.apply(new String(bytes, StandardCharsets.UTF_8)));
+        return new Element<>(new TextEncoder<>(format), new TextDecoder<>(parse));
+    }
+
+    /** Unlike lambdas, these functions keep elements and their handles equal. */
+    private record TextEncoder<T>(Function<T, String> format) implements Function<T, byte[]> {
+        @Override
+        public byte[] apply(T value) {
+            return encodeUtf8(format.apply(value));
+        }
+    }
+
+    private record TextDecoder<T>(Function<String, T> parse) implements Function<byte[], T> {
+        @Override
+        public T apply(byte[] bytes) {
+            return parse.apply(new String(bytes, StandardCharsets.UTF_8));
+        }
     }
 
     private static byte[] encodeUtf8(String text) {

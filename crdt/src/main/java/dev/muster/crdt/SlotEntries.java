@@ -22,6 +22,21 @@ record SlotEntries<V>(
         KeySlot slot, CrdtStore store, HandleContext handleContext, BiFunction<Shard, DotStore, @Nullable V> reader)
         implements Entries<V>, SlotHandle<SortedMap<String, V>> {
 
+    /** Unlike lambdas, these readers keep handles equal, so that pages can share one subscription. */
+    record RegisterReader<T>(Element<T> element) implements BiFunction<Shard, DotStore, @Nullable T> {
+        @Override
+        public @Nullable T apply(Shard shard, DotStore writes) {
+            return readRegister(shard, writes, element);
+        }
+    }
+
+    record SetReader<T>(Element<T> element) implements BiFunction<Shard, DotStore, @Nullable Set<T>> {
+        @Override
+        public @Nullable Set<T> apply(Shard shard, DotStore writes) {
+            return readSet(shard, writes, element);
+        }
+    }
+
     static @Nullable Long readCounter(Shard shard, DotStore writes) {
         return writes.key().type().isCounter() ? new PNCounter(shard, writes).value() : null;
     }

@@ -354,14 +354,12 @@ interface StoreBackedValues extends Values {
 
         @Override
         public <T> Entries<T> registerEntries(Element<T> element) {
-            return new SlotEntries<>(
-                    slot, store, handleContext, (shard, writes) -> SlotEntries.readRegister(shard, writes, element));
+            return new SlotEntries<>(slot, store, handleContext, new SlotEntries.RegisterReader<>(element));
         }
 
         @Override
         public <T> Entries<Set<T>> setEntries(Element<T> element) {
-            return new SlotEntries<>(
-                    slot, store, handleContext, (shard, writes) -> SlotEntries.readSet(shard, writes, element));
+            return new SlotEntries<>(slot, store, handleContext, new SlotEntries.SetReader<>(element));
         }
 
         @Override

@@ -826,7 +826,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
 
         /**
          * Adds application routes as {@link #web(int, BiConsumer)} does, but takes the port from {@code muster.web-port},
-         * which can differ between nodes. Without that setting, no server starts, and only {@link Node#pages} or Spring
+         * which can differ between nodes. Without that setting, no server starts, and only {@link Node#pages}
          * serves the routes.
          */
         public Builder web(BiConsumer<Node, Routes> routes) {

@@ -14,7 +14,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -181,6 +185,40 @@ class EntityReachTest {
         census.advance(Duration.ZERO);
 
         assertThat(outcome.reply()).isEqualTo(CENSUS);
+    }
+
+    @Test
+    @Tag("real-time")
+    void a_view_serves_its_followers_until_they_have_stopped(@TempDir Path data) {
+        CompletableFuture<Boolean> wasOpenAtHandOff = new CompletableFuture<>();
+        CompletableFuture<?> ended;
+        try (Node node = node().data(data).start()) {
+            ended = node.view(RANKING)
+                    .descending(Rank::points)
+                    .watch(1)
+                    .forEach(page -> {})
+                    .toCompletableFuture();
+            CoordinatedShutdown.get(node.system())
+                    .addTask(
+                            CoordinatedShutdown.PhaseClusterShardingShutdownRegion(),
+                            "query",
+                            () -> node.view(RANKING)
+                                    .descending(Rank::points)
+                                    .page(1)
+                                    .handle((page, failure) -> {
+                                        wasOpenAtHandOff.complete(failure == null);
+                                        return Done.done();
+                                    }));
+            node.entity(Player.class, "bob").await(new Player.Score(7));
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> node.entity(Board.class, "b")
+                            .await(new Board.Show())
+                            .leaders()
+                            .contains("bob"));
+        }
+
+        assertThat(wasOpenAtHandOff).isCompletedWithValue(true);
+        assertThat(ended).failsWithin(Duration.ofMinutes(1)).withThrowableOfType(ExecutionException.class);
     }
 
     @Test

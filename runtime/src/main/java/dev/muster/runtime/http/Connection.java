@@ -257,7 +257,7 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
         ConnectionResponder created = new ConnectionResponder(this, server, /* isOnSocket= */ false);
         responder = created;
         enter(State.HANDLING);
-        Response offer = server.offers().offerFor(request);
+        Response offer = server.offers().offerFor(request, created);
         if (offer == null) {
             service.serve(request, content, created);
         } else {

@@ -16,6 +16,8 @@ final class ConnectionResponder implements Responder {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final AtomicBoolean hasResponded = new AtomicBoolean();
 
+    private volatile Runnable onStreamStarted = () -> {};
+
     ConnectionResponder(ResponseChannel connection, HttpServer server, boolean isOnSocket) {
         this.isOnSocket = isOnSocket;
         this.connection = connection;
@@ -70,9 +72,14 @@ final class ConnectionResponder implements Responder {
     public EventSink startStream(Map<String, String> headers, Runnable onReady) {
         Sink sink = new Sink(onReady, /* isDetached= */ hasResponded.getAndSet(true));
         if (!sink.isDetached) {
+            onStreamStarted.run();
             execute(() -> connection.startStream(headers, sink));
         }
         return sink;
+    }
+
+    void whenStreamStarts(Runnable action) {
+        onStreamStarted = action;
     }
 
     @Override

@@ -44,7 +44,8 @@ public final class Refusal extends RuntimeException {
 
     static Refusal noSocket() {
         return new Refusal(
-                Reason.NO_SOCKET, "This node offers no WebSocket to this origin or proxy; see muster.web-sockets.");
+                Reason.NO_SOCKET,
+                "This node offers no WebSocket to this host name, origin or proxy; see muster.web-names and muster.web-sockets.");
     }
 
     static Refusal invalidHandshake() {

@@ -263,7 +263,11 @@ final class SocketConnection extends ChannelInboundHandlerAdapter implements Htt
             isResponding = true;
             respondingSinceNanos = System.nanoTime();
             byte[] body = response.allowsBody() ? response.body() : NOTHING;
-            writeHead(response.status(), response.headers(), () -> writeBody(body, 0, onProgress));
+            // A complete event stream is a refusal in disguise. The page has to see that, to try another node over
+            // HTTP.
+            boolean isRefusal =
+                    response.headers().getOrDefault("Content-Type", "").startsWith("text/event-stream");
+            writeHead(isRefusal ? 503 : response.status(), response.headers(), () -> writeBody(body, 0, onProgress));
         }
 
         private void writeBody(byte[] body, int offset, Runnable onProgress) {

@@ -12,7 +12,7 @@ enum SocketFallback {
             + " and the paths /muster/socket and /entities/socket"),
     TICKET("the node with the page's WebSocket could not fetch the request from the node that had received it."
             + " This is expected while nodes fail or are upgraded. Otherwise, check that they form one cluster"),
-    REFUSED("its route refused it on the WebSocket, and the page has asked again to be sure");
+    REFUSED("the node with the page's WebSocket refused it, for example at its limit of streams");
 
     private final String explanation;
 

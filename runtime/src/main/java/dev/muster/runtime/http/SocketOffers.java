@@ -36,27 +36,27 @@ final class SocketOffers {
 
     /** Returns the offer with which to answer a request, or null if the request is to be served over HTTP. */
     @Nullable
-    Response offerFor(RequestHead request) {
+    Response offerFor(RequestHead request, ConnectionResponder responder) {
         String accept = request.header("Accept").orElse("");
         if (!request.method().equals("GET") || !accept.contains("muster-") || policy == SocketPolicy.OFF) {
             return null;
         }
         for (SocketFallback reported : SocketFallback.values()) {
             if (accept.contains("muster-fallback=" + reported.label())) {
-                return fallBack(reported);
+                return fallBack(responder, reported);
             }
         }
         Map<String, String> siteHeaders = accept.contains("muster-socket=1") ? service.admitToSocket(request) : null;
         if (siteHeaders == null) {
             return null;
         } else if (!policy.allows(request)) {
-            return fallBack(SocketFallback.PROXY);
+            return fallBack(responder, SocketFallback.PROXY);
         } else if (!isServing.getAsBoolean()) {
-            return fallBack(SocketFallback.STOPPING);
+            return fallBack(responder, SocketFallback.STOPPING);
         }
         String ticket = node.tickets().issue(service.socketPath(), request);
         if (ticket == null) {
-            return fallBack(SocketFallback.SIZE);
+            return fallBack(responder, SocketFallback.SIZE);
         }
         Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         headers.putAll(siteHeaders);
@@ -68,8 +68,9 @@ final class SocketOffers {
         return new Response(204, headers, new byte[0]);
     }
 
-    private @Nullable Response fallBack(SocketFallback reason) {
-        node.recordFallback(reason);
+    /** A request that HTTP refuses too is no fallback. */
+    private @Nullable Response fallBack(ConnectionResponder responder, SocketFallback reason) {
+        responder.whenStreamStarts(() -> node.recordFallback(reason));
         return null;
     }
 

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
 @FunctionalInterface
 public interface AsyncHandler {
     /**
-     * Starts to handle a request. If the stage has not completed after 60 seconds, the client gets status 504.
+     * Starts to handle a request. If the stage has not completed after 30 seconds, the client gets status 504.
      *
      * @return the response. A failure of the stage is treated like an exception of this method
      * @throws Exception which is treated as {@link Handler#handle} describes

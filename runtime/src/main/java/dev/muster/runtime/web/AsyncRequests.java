@@ -13,16 +13,22 @@ import org.slf4j.Logger;
 /** Runs the handlers that return a stage, and bounds how many of their responses are pending, and for how long. */
 final class AsyncRequests {
     static final int MAX_PENDING = 10_000;
-    static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    /** Shorter than the usual 60 seconds of a proxy, which would take the whole node for failed. */
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final Logger LOG = OneLineLogger.of(HttpCall.class);
     private static final int MIN_THREADS = 2;
     private static final int MAX_THREADS = 1024;
 
+    /** As many as the blocking handlers have. Further large responses compete for the memory budget. */
+    private static final int MAX_AWAITED_DOWNLOADS = 16;
+
     private final NodeThreads threads;
     private final int maxPending;
     private final Duration timeout;
     private final Quota pending = new Quota();
+    private final Quota downloads = new Quota();
 
     /** Also sends the responses, because that may block, which the thread that completes a stage must not. */
     private final AdaptivePool pool;
@@ -61,7 +67,14 @@ final class AsyncRequests {
         Object unused = result.whenComplete((response, failure) -> pool.execute(() -> {
             deadline.cancel();
             pending.release();
-            call.finish(response, failure);
+            boolean isAwaited = HttpCall.isLarge(response) && downloads.tryAcquire(MAX_AWAITED_DOWNLOADS);
+            try {
+                call.finish(response, failure, isAwaited);
+            } finally {
+                if (isAwaited) {
+                    downloads.release();
+                }
+            }
         }));
     }
 

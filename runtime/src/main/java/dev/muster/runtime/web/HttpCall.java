@@ -182,7 +182,7 @@ final class HttpCall {
     void respond() {
         runHandler()
                 .handle((response, failure) -> {
-                    finish(response, failure);
+                    finish(response, failure, isLarge(response) && route().kind() == Routes.Kind.BLOCKING);
                     return true;
                 })
                 .join();
@@ -208,21 +208,20 @@ final class HttpCall {
         return result;
     }
 
-    /** Sends the outcome of the handler. This may block. */
-    void finish(@Nullable WebResponse response, @Nullable Throwable failure) {
+    static boolean isLarge(@Nullable WebResponse response) {
+        return response != null && response.body().length > MAX_UNAWAITED_BYTES;
+    }
+
+    /** Sends the outcome of the handler, which may block. With {@code isAwaited}, it waits until the client has read it. */
+    void finish(@Nullable WebResponse response, @Nullable Throwable failure, boolean isAwaited) {
         if (response == null) {
             sendFailure(
                     failure == null ? new NullPointerException("the handler returned null") : failure,
                     Objects.requireNonNull(request));
             return;
         }
-        boolean isLarge = response.body().length > MAX_UNAWAITED_BYTES;
-        Consumer<Response> sender = switch (route().kind()) {
-            case BLOCKING -> isLarge ? responder::sendAndWait : responder::send;
-            case FILE -> responder::sendShared;
-            case ASYNC, PROBE, STREAM -> responder::send;
-        };
-        send(route().withPolicy(response), sender);
+        Consumer<Response> sender = route().kind() == Routes.Kind.FILE ? responder::sendShared : responder::send;
+        send(route().withPolicy(response), isAwaited ? responder::sendAndWait : sender);
     }
 
     /** Runs the route, which may block. Returns null if the client has gone or has been refused. */

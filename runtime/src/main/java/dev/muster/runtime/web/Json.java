@@ -61,10 +61,11 @@ public final class Json {
      *     sends it with status 400
      * @throws IllegalStateException if the type is not supported
      */
+    @SuppressWarnings("unchecked") // Class.cast would refuse the value of a primitive type.
     public static <T> T parse(String text, Class<T> type) {
         JsonCodec codec = CODECS.get(type);
         try {
-            return type.cast(codec.readStrictly(text.getBytes(StandardCharsets.UTF_8)));
+            return (T) codec.readStrictly(text.getBytes(StandardCharsets.UTF_8));
         } catch (InvalidJsonException invalid) {
             throw new IllegalArgumentException(invalid.getMessage(), invalid);
         }

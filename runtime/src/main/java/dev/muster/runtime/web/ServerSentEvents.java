@@ -99,7 +99,7 @@ public final class ServerSentEvents {
      *
      * <p>A node builds at most four lists a second for a room, encodes each once, and lets a slow client skip to the
      * newest. The traffic still grows with the number of clients times the number of members, so in a room of more than
-     * about a hundred members, combine {@link #presentIn} with {@link #countOf} or {@link #diffsOf} instead.
+     * about a hundred members, use {@link #joiningWithDiffs}, or {@link #presentIn} with {@link #countOf}.
      *
      * @param key identifies who is present, such as a user ID; 1 byte to 1 KiB
      * @param metadata at most 1024 entries, and 63 KiB together with the key
@@ -160,8 +160,22 @@ public final class ServerSentEvents {
     }
 
     /**
+     * Returns the events of {@link #diffsOf} for a client that is also {@linkplain #presentIn(Presence, String, Map)
+     * present}. The page needs only one stream, which matters where it has no WebSocket.
+     */
+    public static ServerSentEvents joiningWithDiffs(Presence room, String key, Map<String, String> metadata) {
+        return seated(new PresenceRoom.Of(room, /* sendsDiffs= */ true), room, key, metadata);
+    }
+
+    /** Returns the events of {@link #joiningWithDiffs(Presence, String, Map)} for a session without metadata. */
+    public static ServerSentEvents joiningWithDiffs(Presence room, String key) {
+        return joiningWithDiffs(room, key, Map.of());
+    }
+
+    /**
      * Returns this node's copy of a replicated value, such as a counter or a set, now and at most four times a second as it
      * changes. Each event is the whole value, and a slow client skips to the newest. An empty register is {@code null}.
+     * Elements are written as by {@link Json#of}, so they must be of a type that Muster can store.
      */
     public static ServerSentEvents valueOf(Replicated<?> value) {
         return following(new LatestValue.Of<>(Objects.requireNonNull(value, "the value must not be null")));

@@ -180,4 +180,18 @@ class SimulatedReplicationTest {
         assertThat(EntityContext.replicatedIn(kit).counters().get("lasting").value())
                 .isZero();
     }
+
+    @Test
+    void a_key_expires_when_an_entity_kit_restarts_after_its_time() {
+        EntityKit<Writer> kit = EntityKit.of(Writer::new, "w");
+        kit.ask(new Writer.Write(Kind.EXPIRING_KEY));
+        EntityContext.replicatedIn(kit).counters().get("lasting").expireAfter(Duration.ofDays(30));
+        kit.advance(HOUR.multipliedBy(3));
+
+        kit.restartAt(kit.now().plus(Duration.ofDays(31)));
+        kit.advance(HOUR.multipliedBy(2));
+
+        assertThat(EntityContext.replicatedIn(kit).counters().get("lasting").value())
+                .isZero();
+    }
 }

@@ -36,6 +36,19 @@ class JsonTest {
         assertThatIllegalArgumentException().isThrownBy(() -> Json.parse("", Answer.class));
     }
 
+    sealed interface Move {}
+
+    record Pass(int turn) implements Move {}
+
+    @Test
+    void reads_what_it_writes() {
+        assertThat(Json.parse(Json.of(new Pass(1)), Pass.class)).isEqualTo(new Pass(1));
+        assertThat(Json.parse(Json.of(new Pass(1)), Move.class)).isEqualTo(new Pass(1));
+        assertThat(Json.parse(Json.of(7L), long.class)).isEqualTo(7);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Json.parse("{\"@type\":\"Other\",\"turn\":1}", Pass.class));
+    }
+
     @Test
     void an_unsupported_type_is_not_blamed_on_the_client() {
         assertThatIllegalStateException().isThrownBy(() -> Json.parse("{}", Thread.class));

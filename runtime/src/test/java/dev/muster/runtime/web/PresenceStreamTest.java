@@ -21,6 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -144,6 +145,28 @@ class PresenceStreamTest {
                         "{\"reset\":false,\"members\":[{\"key\":\"user7\",\"sessions\":[{\"mood\":\"good\"}]}],\"left\":[]}",
                         "{\"reset\":false,\"members\":[],\"left\":[\"user7\"]}");
         assertThat(bob.last()).isSameAs(ann.last());
+    }
+
+    @Test
+    void one_stream_can_join_and_follow_the_diffs() {
+        Client ann = new Client().open(ServerSentEvents.joiningWithDiffs(room, "ann"));
+        await().until(() -> ann.data().size() == 1);
+
+        new Client().open(ServerSentEvents.presentIn(room, "bob"));
+
+        await().untilAsserted(() -> assertThat(ann.data())
+                .containsExactly(
+                        "{\"reset\":true,\"members\":" + ANN + ",\"left\":[]}",
+                        "{\"reset\":false,\"members\":" + ANN.replace("ann", "bob") + ",\"left\":[]}"));
+    }
+
+    @Test
+    void handles_that_each_request_creates_anew_share_a_source() {
+        Supplier<List<?>> handles = () -> List.of(
+                node.maps().get("m").registerEntries(Element.strings()),
+                node.maps().get("m").setEntries(Element.<Integer>text(String::valueOf, Integer::valueOf)));
+
+        assertThat(handles.get()).isEqualTo(handles.get());
     }
 
     @Test

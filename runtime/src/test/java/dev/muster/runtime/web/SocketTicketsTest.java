@@ -3,6 +3,7 @@ package dev.muster.runtime.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.Node;
+import dev.muster.sharding.Overloaded;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -12,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Flow;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -35,10 +37,17 @@ class SocketTicketsTest {
         return Node.named("tickets")
                 .port(0)
                 .settings(Map.of("muster.web-sockets", "streams", "muster.web-port", 0))
-                .web((node, routes) -> routes.get(
-                        "/who",
-                        request -> WebResponse.text(request.header("X-User").orElse("nobody") + " "
-                                + request.header("Cookie").orElse("") + " " + request.query())))
+                .web((node, routes) -> routes.events(
+                                "/empty",
+                                request -> ServerSentEvents.of((Flow.Publisher<Object>) Flow.Subscriber::onComplete))
+                        .events("/busy", request -> {
+                            throw new Overloaded("busy");
+                        })
+                        .get(
+                                "/who",
+                                request -> WebResponse.text(
+                                        request.header("X-User").orElse("nobody") + " "
+                                                + request.header("Cookie").orElse("") + " " + request.query())))
                 .api(0, api -> api.allowAnyCaller());
     }
 
@@ -107,18 +116,30 @@ class SocketTicketsTest {
     void a_stream_that_uses_http_is_counted_with_its_reason() throws Exception {
         URI web = first.webAddress();
 
-        assertThat(get(web, "/who", "Accept", "text/event-stream; muster-fallback=handshake")
+        assertThat(get(web, "/empty", "Accept", "text/event-stream; muster-fallback=handshake")
                         .statusCode())
                 .isEqualTo(200);
-        assertThat(get(web, "/who", "Accept", OFFER, "Cookie", "x".repeat(130 << 10))
+        assertThat(get(web, "/empty", "Accept", OFFER, "Cookie", "x".repeat(130 << 10))
                         .statusCode())
                 .isEqualTo(200);
+
+        assertThat(get(web, "/busy", "Accept", "text/event-stream; muster-fallback=ticket")
+                        .body())
+                .contains("retry");
 
         assertThat(get(web, "/metrics", "Accept", OFFER).body())
                 .contains(
                         "muster_event_stream_fallbacks_total{reason=\"handshake\"} 1",
                         "muster_event_stream_fallbacks_total{reason=\"size\"} 1",
                         "muster_event_stream_fallbacks_total{reason=\"ticket\"} 0");
+    }
+
+    @Test
+    void a_temporary_refusal_is_not_disguised_as_a_stream_on_a_socket() throws Exception {
+        try (RawSocket socket = socketOf(first)) {
+            assertThat(socket.call(redeeming(get(second.webAddress(), "/busy", "Accept", OFFER))))
+                    .startsWith("503");
+        }
     }
 
     @Test

@@ -59,6 +59,8 @@ class CallsBrowserIT {
 
     private void addRoutes(Node self, Routes routes) {
         routes.get("/", request -> WebResponse.of(200, "text/html", "<!doctype html>"));
+        routes.withContentSecurityPolicy("script-src 'self'; connect-src http://127.0.0.1:*")
+                .get("/strict", request -> WebResponse.of(200, "text/html", "<!doctype html>"));
         routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
         routes.events("/room", request -> ServerSentEvents.joining(self.presence("room"), "a"));
         routes.post(
@@ -220,6 +222,15 @@ class CallsBrowserIT {
                 await Promise.all(Array.from({ length: 20 }, join));
                 return refusals;
                 """)).isEqualTo(-1);
+    }
+
+    @Test
+    void a_stream_waits_for_no_timeout_if_the_security_policy_blocks_sockets() {
+        assertThat(run(start("direct").resolve("/strict"), """
+                const wait = window.setTimeout;
+                window.setTimeout = (task, millis) => (millis > 1000 && millis < 30000 ? 0 : wait(task, millis));
+                return join();
+                """)).isEqualTo("joined");
     }
 
     @Test

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Plays the game in the tabs of one window, whose 50 streams would not fit into its six connections. The proxy changes a
+ * Plays the game in the tabs of one window, whose 30 streams would not fit into its six connections. The proxy changes a
  * cookie with every response, and gives each request an identity that soon expires.
  */
 @Tag("slow")
@@ -121,7 +121,7 @@ class RoomsBrowserIT {
         assertThat(servers.stream()
                         .mapToLong(server -> server.fallbacks().getOrDefault("handshake", 0L))
                         .sum())
-                .isEqualTo(5);
+                .isEqualTo(3);
     }
 
     /** The identity of the socket's handshake has expired by now, and its cookie has changed many times. */

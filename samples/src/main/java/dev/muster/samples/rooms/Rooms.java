@@ -52,13 +52,11 @@ public final class Rooms {
                 "/rooms/{id}",
                 request -> ServerSentEvents.of(
                         node.entity(Room.class, request.parameter("id")).watch(new Room.Show())));
-        routes.events(
-                "/rooms/{id}/online", request -> ServerSentEvents.countOf(node.presence(request.parameter("id"))));
-        routes.events(
-                "/rooms/{id}/players", request -> ServerSentEvents.diffsOf(node.presence(request.parameter("id"))));
+
         routes.events(
                 "/rooms/{id}/players/{player}",
-                request -> ServerSentEvents.presentIn(node.presence(request.parameter("id")), playerOf.apply(request)));
+                request -> ServerSentEvents.joiningWithDiffs(
+                        node.presence(request.parameter("id")), playerOf.apply(request)));
         routes.postAsync(
                 "/rooms/{id}/players/{player}",
                 request -> request.once(node.entity(Room.class, request.parameter("id")))

@@ -75,8 +75,11 @@ final class JsonToCbor {
         } else if (shape instanceof ValueShape.Dictionary dictionary) {
             writeDictionary(dictionary, requireObject(value, path), path);
         } else if (shape instanceof ValueShape.Struct struct) {
+            Map<String, @Nullable Object> object = requireObject(value, path);
+            object.remove(
+                    Union.TYPE_PROPERTY, struct.name()); // The events of routes name a subtype wherever it occurs.
             out.writeStartObject();
-            writeProperties(struct.properties(), requireObject(value, path), path);
+            writeProperties(struct.properties(), object, path);
             out.writeEndObject();
         } else if (shape instanceof Union union) {
             writeVariant(union, requireObject(value, path), path);
