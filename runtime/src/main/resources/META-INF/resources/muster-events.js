@@ -61,7 +61,7 @@ export function listen(url, handlers, options = {}) {
     let isRenewing = false;
     try {
       expectBytes();
-      const { response, isOnSocket } = await openStream(address, lastEventId, options, current.signal);
+      const { response, socket } = await openStream(address, lastEventId, options, current.signal);
       if (!isCurrent()) {
         return;
       } else if (isPermanent(response.status)) {
@@ -70,19 +70,21 @@ export function listen(url, handlers, options = {}) {
         notify("refused", () => response.status);
         return;
       } else if (response.status === 200 && response.headers.get("Content-Type")?.startsWith(EVENT_STREAM)) {
-        if (isOnSocket) {
+        if (socket) {
           clearTimeout(timer);
         }
         backoffMillis = MIN_BACKOFF_MILLIS;
         if (isRenewal !== true) {
           notify("connected");
         }
-        for await (const { id, event = "message", data, retry } of readEvents(response, isOnSocket ? () => {} : expectBytes)) {
+        let hasData = false;
+        for await (const { id, event = "message", data, retry } of readEvents(response, socket ? () => {} : expectBytes)) {
           if (!isCurrent()) {
             return;
           }
           lastEventId = id || lastEventId;
           retryMillis = /^\d+$/.test(retry) ? Number(retry) : retryMillis;
+          hasData ||= data !== undefined;
           isRenewing = event === "renew";
           if (data !== undefined && ["message", "started", "gap", "failed"].includes(event)) {
             notify(event, () => JSON.parse(data));
@@ -90,6 +92,9 @@ export function listen(url, handlers, options = {}) {
               notify("members", () => applyDiff(members, JSON.parse(data)));
             }
           }
+        }
+        if (!hasData) {
+          socket?.retire(); // Its node may be unable to serve the stream. The next socket can reach another one.
         }
       }
     } catch {
@@ -238,7 +243,7 @@ async function openStream(url, lastEventId, options, signal) {
     if (!response) {
       return fallBack("size");
     } else if (response.status === 200) {
-      return { response, isOnSocket: true };
+      return { response, socket };
     } else if (response.status !== USE_HTTP) {
       return fallBack("refused");
     } else if (offers === MAX_OFFERS) {

@@ -263,6 +263,26 @@ class CronScheduleTest {
     }
 
     @Test
+    void a_changed_expression_still_waits_for_the_running_workflow() {
+        Function<String, Node.Builder> scheduled = cron -> node().schedule(CronSchedule.of(
+                        "slow",
+                        cron,
+                        ZoneOffset.UTC,
+                        Report.class,
+                        time -> time.toLocalTime().toString(),
+                        time -> Report.start(new Report.Plan(time.toLocalTime().toString(), 30)))
+                .withoutBacklog());
+        try (ApplicationKit app = ApplicationKit.of(scheduled.apply("*/5 * * * *"), 1)) {
+            app.advance(Duration.ofMinutes(7));
+
+            app.switchTo(scheduled.apply("*/15 * * * *"));
+            app.advance(Duration.ofMinutes(33));
+
+            assertThat(runs).containsExactly("00:05", "00:30");
+        }
+    }
+
+    @Test
     void a_function_that_throws_or_returns_null_costs_only_its_occurrence() {
         CronSchedule flawed = everyFiveMinutes(time -> switch (time.getMinute()) {
             case 10 -> throw new StackOverflowError();

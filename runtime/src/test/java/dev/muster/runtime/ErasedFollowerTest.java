@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -80,6 +81,8 @@ class ErasedFollowerTest {
 
         record Keep(long position, String line) implements Request<Archive, Void> {}
 
+        record Retry() implements Request<Archive, Void> {}
+
         record Lines() implements Request<Archive, List<String>> {}
 
         record Close() implements Request<Archive, Void> {}
@@ -89,6 +92,10 @@ class ErasedFollowerTest {
         Archive() {
             super(new Kept(0, List.of()));
             on(Lines.class, get -> reply(state().lines()));
+            on(Retry.class, retry -> {
+                context.follow("it", context.replicated().counters().get("c"), value -> new Keep(0, "c" + value));
+                return done();
+            });
             on(Close.class, close -> forget().thenDone());
             on(
                     Keep.class,
@@ -99,11 +106,26 @@ class ErasedFollowerTest {
                             .thenDone());
         }
 
+        private static void sendOneAndFail(Flow.Subscriber<? super String> subscriber) {
+            subscriber.onNext("first");
+            subscriber.onError(new IllegalStateException("broken"));
+        }
+
         @Override
         protected void onActivate() {
             switch (id()) {
                 case "counter" ->
                     context.follow("it", context.replicated().counters().get("c"), value -> new Keep(0, "c" + value));
+                case "both" ->
+                    List.of("a", "b")
+                            .forEach(key -> context.follow(
+                                    key, context.replicated().counters().get(key), value -> new Keep(0, key + value)));
+                case "failing" ->
+                    context.follow(
+                            "it",
+                            (Flow.Publisher<String>) Archive::sendOneAndFail,
+                            line -> new Keep(0, line),
+                            failure -> new Retry());
                 case "topic" ->
                     context.follow(
                             "it",
@@ -142,6 +164,32 @@ class ErasedFollowerTest {
 
             assertThat(lines.elements()).last().isEqualTo(List.of("c0", "c1"));
         });
+    }
+
+    @Test
+    void withheld_updates_precede_the_one_that_wakes_the_entity() {
+        try (ApplicationKit app = ApplicationKit.of(node(Remember.ENTITIES), 1)) {
+            Collected<List<String>> lines = eraseAndWatch(app, "both");
+
+            app.replicated().counters().get("a").add(1);
+            app.settle();
+
+            assertThat(lines.elements().get(lines.elements().size() - 1))
+                    .containsExactlyInAnyOrder("a0", "b0", "a1")
+                    .endsWith("a1");
+        }
+    }
+
+    @Test
+    void a_failure_after_a_withheld_update_reaches_the_entity() {
+        try (ApplicationKit app = ApplicationKit.of(node(Remember.ENTITIES), 1)) {
+            Collected<List<String>> lines = eraseAndWatch(app, "failing");
+
+            app.replicated().counters().get("c").add(1);
+            app.settle();
+
+            assertThat(lines.elements()).last().isEqualTo(List.of("c0", "c1"));
+        }
     }
 
     @Test

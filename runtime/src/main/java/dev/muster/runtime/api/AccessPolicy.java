@@ -1,7 +1,6 @@
 package dev.muster.runtime.api;
 
 import dev.muster.membership.address.HostName;
-import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.sharding.foundation.json.ProblemType;
 import java.net.InetAddress;
@@ -40,9 +39,7 @@ record AccessPolicy(
         if (!isOpen() && !isLocal(caller)) {
             throw new ApiProblem(
                     ProblemType.FORBIDDEN,
-                    "This API serves only direct requests to a loopback address, and this one is for the host ["
-                            + Unicode.abbreviate(caller.header("Host").orElse(""), 300)
-                            + "]. To serve others, set an authorization hook or call allowAnyCaller().");
+                    "This API serves only direct requests to a loopback address. To serve others, set an authorization hook or call allowAnyCaller().");
         }
         String origin = caller.header("Origin").orElse(null);
         if (origin != null && !origins.contains(origin) && !isSameOrigin(origin, caller)) {

@@ -78,6 +78,11 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
      * the schedule.
      */
     public record Progress(String recurrence, long untilMillis) {
+        static Progress of(Advance call, @Nullable String lastWorkflowId, Instant until) {
+            return new Progress(
+                    call.recurrence() + (lastWorkflowId == null ? "" : "\n" + lastWorkflowId), until.toEpochMilli());
+        }
+
         boolean isOf(Advance call) {
             return recurrence.split("\n", 2)[0].equals(call.recurrence());
         }
@@ -174,8 +179,8 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
         if (job == null) {
             return reject(OTHER_RELEASE);
         }
-        String lastRun = !terms.allowsBacklog() && job.request() instanceof WorkflowStart<?> ? "\n" + job.id() : "";
-        Persisted<Progress> write = save(new Progress(call.recurrence() + lastRun, occurrence.toEpochMilli()));
+        boolean waitsForEnd = !terms.allowsBacklog() && job.request() instanceof WorkflowStart<?>;
+        Persisted<Progress> write = save(Progress.of(call, waitsForEnd ? job.id() : null, occurrence));
         if (occurrence.isAfter(first)) {
             write = write.thenRun(saved -> reports.onOccurrencesMerged(id()));
         }
@@ -235,7 +240,7 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
     private Effect<Long> replyWithoutSending(Advance call, Instant since, long millis) {
         return state().isOf(call)
                 ? reply(millis)
-                : save(new Progress(call.recurrence(), since.toEpochMilli())).thenReply(saved -> millis);
+                : save(Progress.of(call, state().lastWorkflowId(), since)).thenReply(saved -> millis);
     }
 
     private static Instant earlierOf(Instant left, Instant right) {

@@ -135,6 +135,7 @@ public record WebResponse(int status, String contentType, byte[] body, Map<Strin
             case 413 -> "Content Too Large";
             case 431 -> "Request Header Fields Too Large";
             case 503 -> "Service Unavailable";
+            case 504 -> "Gateway Timeout";
             default -> status < 500 ? "Request Failed" : "Internal Server Error";
         };
     }

@@ -16,6 +16,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -77,6 +78,11 @@ class CallsBrowserIT {
                 request -> request.header("Cookie").isPresent()
                         ? WebResponse.noContent()
                         : WebResponse.problem(401, "expired"));
+        routes.events(
+                "/second",
+                request -> runs.incrementAndGet() == 1
+                        ? ServerSentEvents.of((Flow.Publisher<Object>) Flow.Subscriber::onComplete)
+                        : ServerSentEvents.countOf(self.presence("room")));
         routes.events("/private", request -> {
             throw new HttpProblem(403, "private");
         });
@@ -152,6 +158,16 @@ class CallsBrowserIT {
                 const [{ key }] = await new Promise((members) => listen("/me", { members }));
                 return `${key} ${await (await call("/who", "", { socket: true })).text()}`;
                 """)).isEqualTo("user=bob user=bob");
+    }
+
+    @Test
+    void a_stream_that_ends_without_data_tries_another_socket() {
+        assertThat(run(start("direct"), """
+                let opened = 0;
+                window.WebSocket = class extends WebSocket { constructor(url) { super(url); opened++; } };
+                await new Promise((message) => listen("/second", { message }));
+                return opened;
+                """)).isEqualTo(2);
     }
 
     @Test

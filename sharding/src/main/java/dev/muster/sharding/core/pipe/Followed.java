@@ -144,20 +144,23 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         boolean wasEnded = isEnded; // Read first, so that the last element cannot arrive unseen.
         T next = element;
         Throwable cause = failure;
-        if (next != null && isNews(next)) {
+        if (next != null && instance.isOnlyRead() && isNews(next)) {
             instance.releaseTimers();
+            mailbox.tell(this); // Behind the withheld elements of the other subscriptions, which are older.
+            return;
         }
         T earlier = withheld;
         if (earlier != null && !instance.isOnlyRead()) {
             runTurn(() -> source.request().apply(earlier), this::resume, () -> {});
         } else if (next != null) {
             runTurn(() -> source.request().apply(next), () -> consume(next, false), () -> consume(next, true));
-        } else if (!wasEnded || earlier != null) {
+        } else if (!wasEnded || (earlier != null && cause == null)) {
             isQueued.set(false);
             if (element != null) {
                 signal();
             }
         } else if (cause != null) {
+            withheld = null; // The next subscription yields such an element again.
             runTurn(() -> source.onFailure().apply(cause), this::end, () -> isQueued.set(false));
         } else {
             end();
