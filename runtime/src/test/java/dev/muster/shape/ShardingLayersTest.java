@@ -92,7 +92,7 @@ class ShardingLayersTest {
             runtime.schedule:       core.behavior.OutboxController spi.WorkflowStart
             runtime.store:          core.journal
             runtime.view:           testkit.simulation foundation.codec.ShardingStats
-            runtime.web:            foundation.json.FailureProblem
+            runtime.web:            foundation.codec.TypeCodec foundation.json
             client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
             client:                 spi.WorkflowRuntime
             micrometer:             foundation.observation

@@ -1,4 +1,7 @@
-/** Derives element codecs from classes, using a record encoding that another module provides. */
+/**
+ * What the runtime plugs into handles: a record encoding from which element codecs are derived, and listeners for the
+ * end of a subscription.
+ */
 @Internal
 @NullMarked
 package dev.muster.crdt.element;

@@ -3,6 +3,7 @@ package dev.muster.crdt.keyspace;
 import dev.muster.crdt.Element;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
+import dev.muster.crdt.element.EndListener;
 import dev.muster.membership.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,11 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param replication performs the operations that involve other nodes
  */
 public record HandleContext(Executor executor, Function<Duration, Executor> delayed, Replication replication) {
-    /** A listener that also learns when its subscription cannot go on. It may be told more than once. */
-    public interface EndListener {
-        /** Called when replication has closed, or with the reason why the value cannot be read. */
-        void onEnd(@Nullable Exception failure);
-    }
 
     /** The replication operations that handles need. */
     public interface Replication {

@@ -1,7 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.crdt.Presence;
-import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.element.EndListener;
 import dev.muster.membership.Subscription;
 import java.time.Duration;
 import java.util.Map;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> what the subscription delivers
  */
-abstract class SharedSource<T> implements Consumer<T>, HandleContext.EndListener {
+abstract class SharedSource<T> implements Consumer<T>, EndListener {
     /** The minimum time between two elements, so that a burst of changes does not send every client one per change. */
     static final Duration INTERVAL = Duration.ofMillis(250);
 
