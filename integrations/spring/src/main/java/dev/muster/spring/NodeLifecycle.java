@@ -3,6 +3,7 @@ package dev.muster.spring;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.NodeDrain;
+import dev.muster.runtime.shutdown.ProcessTerminator;
 import dev.muster.runtime.web.Pages;
 import dev.muster.sharding.cluster.release.ApplicationStart;
 import java.util.concurrent.CompletableFuture;
@@ -12,6 +13,7 @@ import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -22,7 +24,7 @@ import org.springframework.core.Ordered;
 /**
  * Ties the node to the application's lifecycle. It stops the node in the correct shutdown phase when the context
  * closes, closes the context when an operator drains the node, and marks the application as not live if the node
- * terminates unexpectedly.
+ * terminates unexpectedly, or exits its process on request.
  */
 final class NodeLifecycle implements SmartLifecycle, ApplicationListener<ApplicationEvent>, Ordered, DisposableBean {
     private static final Logger LOG = OneLineLogger.of(NodeLifecycle.class);
@@ -33,7 +35,10 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Applica
      */
     private static final int PHASE = 1024;
 
+    static final String EXIT_WHEN_STOPPED = "spring.muster.exit-when-stopped";
+
     private final Node node;
+    private final boolean exitsWhenStopped;
     private final ConfigurableApplicationContext context;
     private final Pages pages;
     private final CompletableFuture<Void> nodeMayStop = new CompletableFuture<>();
@@ -42,6 +47,9 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Applica
     NodeLifecycle(Node node, ConfigurableApplicationContext context) {
         this.node = node;
         this.context = context;
+        this.exitsWhenStopped = Binder.get(context.getEnvironment())
+                .bind(EXIT_WHEN_STOPPED, Boolean.class)
+                .orElse(false);
         this.pages = node.pages();
         node.closeFirst(this::closeApplicationIfDraining);
         // Use a dedicated thread, because event listeners may block or exit the process.
@@ -68,7 +76,13 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Applica
         if (!isClosing) {
             LOG.error(
                     "The Muster node has terminated and cannot be restarted within this process. Restart the process.");
-            AvailabilityChangeEvent.publish(context, node, LivenessState.BROKEN);
+            try {
+                AvailabilityChangeEvent.publish(context, node, LivenessState.BROKEN);
+            } finally {
+                if (exitsWhenStopped) {
+                    System.exit(ProcessTerminator.EXIT_CODE_STOPPED); // Spring's shutdown hook closes the context.
+                }
+            }
         }
     }
 

@@ -294,7 +294,7 @@ final class RecordedClusterTracker {
         } else if ((challenge.wasAnswered() || showsLife) && usesStoreDiscovery) {
             return "it is running at " + voters + ", and this node joins it as soon as one of those members answers. "
                     + "If this lasts, check that they and this node reach each other at their muster.host addresses, "
-                    + "and have the same TLS settings";
+                    + "and have the same TLS settings. In a container with mapped ports, muster.host is the address outside, and muster.bind-host the one inside";
         } else if (challenge.wasAnswered() || showsLife) {
             return "it is running at " + voters + ", possibly on another host or in another container. To join it, "
                     + "set muster.discovery.method to store on all nodes, or set muster.host and muster.seeds, and "

@@ -27,6 +27,10 @@ import java.util.stream.Collectors;
 record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurableWrites) {
     static final String SIMPLE_STRATEGY_KEY = "replication_factor";
 
+    /** Cassandra streams no data to new replicas, so until the repair has ended, a quorum can miss acknowledged writes. */
+    static final String HOW_TO_CHANGE =
+            " To change the replication, stop all Muster nodes, run a full repair, use ALTER KEYSPACE, and run a full repair again before you start them. Running nodes could lose writes.";
+
     private static final int MIN_FAULT_TOLERANT = 3;
 
     KeyspaceReplication {
@@ -79,7 +83,7 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
      */
     List<String> findWarnings(CassandraSettings settings, Map<String, Integer> servers) {
         String subject = "The keyspace [" + settings.keyspace() + "] ";
-        String remedy = " Change it with ALTER KEYSPACE, then run a full repair.";
+
         String local = settings.driver().getString(DriverSettings.DATACENTER);
         int allServers = sumValues(servers);
         List<String> warnings = new ArrayList<>();
@@ -90,7 +94,7 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
                 warnings.add(subject + "has a replication factor of " + factor
                         + (isSimpleStrategy ? "" : " in " + datacenter)
                         + ", but the number of servers is " + available
-                        + ". The missing replicas count as down. Add servers or lower the factor.");
+                        + ". The missing replicas count as down. Add servers or lower the factor." + HOW_TO_CHANGE);
             }
         });
         int quorumReplicas = DriverSettings.isLocalQuorumUsed(settings.driver())
@@ -101,18 +105,18 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
         if (!factors.isEmpty() && quorumReplicas < MIN_FAULT_TOLERANT && !isDevelopment) {
             warnings.add(subject + "has a replication factor of " + quorumReplicas
                     + ", so requests fail as soon as one server" + " is down. Production needs at least "
-                    + MIN_FAULT_TOLERANT + "." + remedy);
+                    + MIN_FAULT_TOLERANT + "." + HOW_TO_CHANGE);
         }
         if (DriverSettings.isLocalQuorumUsed(settings.driver())
                 && factors.containsKey(local)
                 && 2 * quorumReplicas <= sumValues(factors)) {
             warnings.add(subject + "has " + quorumReplicas + " of its " + sumValues(factors) + " replicas in " + local
                     + ". The cluster record needs a majority of all replicas, so no cluster can form while the other data centers are down. Keep most replicas in "
-                    + local + ".");
+                    + local + "." + HOW_TO_CHANGE);
         }
         if (factors.containsKey(SIMPLE_STRATEGY_KEY) && servers.size() > 1) {
             warnings.add(subject + "uses SimpleStrategy, which ignores data centers, but Cassandra has "
-                    + servers.keySet() + ". It needs NetworkTopologyStrategy." + remedy);
+                    + servers.keySet() + ". It needs NetworkTopologyStrategy." + HOW_TO_CHANGE);
         }
         if (!hasDurableWrites) {
             warnings.add(subject + "has durable_writes = false, so a server that crashes loses acknowledged writes."

@@ -138,7 +138,7 @@ public final class SchemaCommand {
             List<String> warnings = new ArrayList<>(actual.findWarnings(settings, servers));
             if (isExplicit && !actual.factors().equals(requested.factors())) {
                 warnings.add("--copies was ignored, because the keyspace already exists with replication "
-                        + actual.toCql() + ". Change it with ALTER KEYSPACE, then run a full repair.");
+                        + actual.toCql() + "." + KeyspaceReplication.HOW_TO_CHANGE);
             }
             if (!isAgreed) {
                 warnings.add("The servers do not agree on the schema yet. Start nodes only when nodetool"

@@ -22,7 +22,9 @@ class KeyspaceReplicationTest {
         assertThat(warnings(REMOTE, Map.of("east", 2), Map.of("east", 3)))
                 .singleElement()
                 .asString()
-                .contains("replication factor of 2, so requests fail as soon as one server is down");
+                .contains(
+                        "replication factor of 2, so requests fail as soon as one server is down",
+                        "stop all Muster nodes");
     }
 
     @Test

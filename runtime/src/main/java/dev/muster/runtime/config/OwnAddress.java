@@ -17,6 +17,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -49,6 +50,11 @@ public final class OwnAddress {
      * @throws IllegalArgumentException if the machine has several addresses, and nothing shows which one to use
      */
     public static Config detect(Config merged, boolean hasBuilderTls, Consumer<String> warnings) {
+        return detect(merged, hasBuilderTls, warnings, OwnAddress::interfaceAddresses);
+    }
+
+    static Config detect(
+            Config merged, boolean hasBuilderTls, Consumer<String> warnings, Supplier<List<InetAddress>> interfaces) {
         if (!merged.getValue(HOST).origin().description().equals(ORIGIN)
                 || merged.getString("muster.store").equalsIgnoreCase("sqlite")) {
             return merged;
@@ -61,11 +67,11 @@ public final class OwnAddress {
         if (hasBuilderTls
                 || !merged.getString("muster.tls.key-store").isEmpty()
                 || merged.getBoolean("muster.insecure")) {
-            return toStore.or(() -> onlyOneOf(interfaceAddresses()))
+            return toStore.or(() -> chooseAmong(interfaces.get(), warnings))
                     .map(address -> withHost(merged, format(address)))
                     .orElse(merged);
         }
-        if (toStore.isPresent()) {
+        if (toStore.isPresent() || hasAny(interfaces)) {
             warnings.accept("This node listens on loopback only, because TLS is not configured, so nodes on other "
                     + "machines or in other containers cannot join it. Set muster.tls, or muster.insecure on a "
                     + "trusted network");
@@ -96,17 +102,42 @@ public final class OwnAddress {
         }
     }
 
-    /** Returns the only IPv4 address or, if there is none, the only IPv6 address. */
-    static Optional<InetAddress> onlyOneOf(List<InetAddress> addresses) {
+    /** A node on loopback needs no address, so it starts even if they cannot be listed. */
+    private static boolean hasAny(Supplier<List<InetAddress>> interfaces) {
+        try {
+            return !interfaces.get().isEmpty();
+        } catch (IllegalArgumentException unlisted) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns the only IPv4 address or, if there is none, the only IPv6 address. Most machines with both are reachable at
+     * the first, but a private IPv6 network suggests that it is the one between the nodes.
+     */
+    static Optional<InetAddress> chooseAmong(List<InetAddress> addresses, Consumer<String> warnings) {
         List<InetAddress> ipv4 =
                 addresses.stream().filter(Inet4Address.class::isInstance).toList();
         List<InetAddress> candidates = ipv4.isEmpty() ? addresses : ipv4;
         if (candidates.size() > 1) {
             throw new IllegalArgumentException("muster.host must be set to the one of "
-                    + candidates.stream().map(OwnAddress::format).toList()
+                    + addresses.stream().map(OwnAddress::format).toList()
                     + " at which other nodes reach this one, because the address of the store does not show that");
         }
+        List<String> privateIpv6 = addresses.stream()
+                .filter(OwnAddress::isUniqueLocal)
+                .map(OwnAddress::format)
+                .toList();
+        if (!ipv4.isEmpty() && !privateIpv6.isEmpty()) {
+            warnings.accept("This node uses its IPv4 address " + format(ipv4.get(0))
+                    + ". If the nodes reach each other only over IPv6, set muster.host to one of " + privateIpv6);
+        }
         return candidates.stream().findFirst();
+    }
+
+    /** RFC 4193: fc00::/7. */
+    private static boolean isUniqueLocal(InetAddress address) {
+        return !(address instanceof Inet4Address) && (address.getAddress()[0] & 0xFE) == 0xFC;
     }
 
     private static List<InetAddress> interfaceAddresses() {

@@ -15,7 +15,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public final class ProcessTerminator {
     /** Differs from the exit codes for a failed start (2) and for running out of memory (3). */
-    private static final int EXIT_CODE_STOPPED = 4;
+    public static final int EXIT_CODE_STOPPED = 4;
 
     /** A drain is not a failure, so a supervisor that restarts only on failure leaves the node stopped. */
     private static final int EXIT_CODE_DRAINED = 0;

@@ -2,6 +2,7 @@ package dev.muster.runtime.tls;
 
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
+import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.HexFormat;
@@ -49,9 +50,21 @@ final class PemKeys {
             if (algorithm == null) {
                 throw new PemException("TLS 1.3 cannot sign with this type of key; " + SUPPORTED_KEYS_HINT);
             }
-            return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
+            return keyFactoryFor(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new PemException("its private key is damaged or not supported; " + SUPPORTED_KEYS_HINT, e);
+        }
+    }
+
+    /** A runtime that jlink has built may lack the provider, which says nothing about the key. */
+    static KeyFactory keyFactoryFor(String algorithm) throws PemException {
+        try {
+            return KeyFactory.getInstance(algorithm);
+        } catch (NoSuchAlgorithmException missing) {
+            throw new PemException(
+                    "this Java runtime cannot read " + algorithm
+                            + " keys; before JDK 22, add the module jdk.crypto.ec to it",
+                    missing);
         }
     }
 

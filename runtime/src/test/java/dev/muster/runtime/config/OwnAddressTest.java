@@ -7,6 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -69,10 +70,28 @@ class OwnAddressTest {
         InetAddress first = InetAddress.getByName("10.0.0.5");
         InetAddress second = InetAddress.getByName("172.17.0.1");
 
-        assertThat(OwnAddress.onlyOneOf(List.of(InetAddress.getByName("fd00::5"), first)))
-                .hasValue(first);
-        assertThatThrownBy(() -> OwnAddress.onlyOneOf(List.of(first, second)))
-                .hasMessageContaining("muster.host must be set to the one of [10.0.0.5, 172.17.0.1]");
+        InetAddress ipv6 = InetAddress.getByName("fd00::5");
+        List<String> warnings = new ArrayList<>();
+
+        assertThat(OwnAddress.chooseAmong(List.of(ipv6, first), warnings::add)).hasValue(first);
+        assertThat(warnings).singleElement().asString().contains("10.0.0.5", "fd00:0:0:0:0:0:0:5");
+        assertThatThrownBy(() -> OwnAddress.chooseAmong(List.of(first, second, ipv6), warnings::add))
+                .hasMessageContaining(
+                        "muster.host must be set to the one of [10.0.0.5, 172.17.0.1, fd00:0:0:0:0:0:0:5]");
+    }
+
+    @Test
+    void a_node_behind_a_local_pooler_warns_that_it_stays_on_loopback() throws UnknownHostException {
+        Config pooled =
+                merge(ON_POSTGRESQL + "muster.persistence.postgresql.url = \"jdbc:postgresql://127.0.0.1/shop\"");
+        List<InetAddress> own = List.of(InetAddress.getByAddress(new byte[] {10, 0, 0, 5}));
+        List<String> warnings = new ArrayList<>();
+
+        OwnAddress.detect(pooled, false, warnings::add, List::of);
+        assertThat(warnings).isEmpty();
+        OwnAddress.detect(pooled, false, warnings::add, () -> own);
+
+        assertThat(warnings).singleElement().asString().contains("loopback only");
     }
 
     private static Config merge(String settings) {

@@ -88,6 +88,13 @@ class PemFilesTest {
     }
 
     @Test
+    void a_missing_provider_is_not_blamed_on_the_key() {
+        assertThatThrownBy(() -> PemKeys.keyFactoryFor("Absent"))
+                .hasMessageContaining("jdk.crypto.ec")
+                .hasMessageNotContaining("damaged");
+    }
+
+    @Test
     void one_file_may_hold_the_key_and_the_chain_in_any_order_among_other_text() throws Exception {
         openssl("ecparam -name prime256v1 -out parameters.pem");
         openssl("x509 -text -in middle.crt -out described.crt");

@@ -55,6 +55,15 @@ final class CompletionMetadata {
             "java.util.List<java.lang.String>",
             "description",
             "The node's readiness checks that do not affect the application's readiness.");
+    private static final Map<String, Object> EXIT_PROPERTY = Map.of(
+            "name",
+            "spring.muster.exit-when-stopped",
+            "type",
+            PropertyType.BOOLEAN_FLAG.javaType(),
+            "defaultValue",
+            false,
+            "description",
+            "Whether the process exits with code 4 when its node stops, for example because it was downed.");
     private static final Map<String, Object> KEEP_ALIVE_PROPERTY = Map.of(
             "name",
             "spring.muster.sse.keep-alive",
@@ -98,6 +107,7 @@ final class CompletionMetadata {
                 PROBLEM_DETAILS_PROPERTY,
                 TOPICS_PROPERTY,
                 READINESS_PROPERTY,
+                EXIT_PROPERTY,
                 KEEP_ALIVE_PROPERTY,
                 STALL_TIMEOUT_PROPERTY,
                 API_PREFIX_PROPERTY));

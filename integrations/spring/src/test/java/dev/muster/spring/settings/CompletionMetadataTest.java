@@ -26,6 +26,7 @@ class CompletionMetadataTest {
             "spring.muster.problem-details.enabled",
             "spring.muster.topics.enabled",
             "spring.muster.readiness.exclude",
+            "spring.muster.exit-when-stopped",
             "spring.muster.sse.keep-alive",
             "spring.muster.sse.stall-timeout",
             "spring.muster.api.path-prefix");

@@ -1,0 +1,54 @@
+package dev.muster.spring.shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.cluster.Cluster;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Tag("slow")
+@Tag("real-time")
+class ExitWhenStoppedTest {
+    @ParameterizedTest
+    @CsvSource({"down, 4", "close, 0"})
+    void the_process_exits_with_code_4_only_if_its_node_has_stopped_by_itself(
+            String ending, int code, @TempDir Path data) throws Exception {
+        Path log = data.resolve("output");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Application.class.getName(),
+                        data.resolve("node").toString(),
+                        ending)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(4, TimeUnit.MINUTES))
+                    .as("the process has exited")
+                    .isTrue();
+            assertThat(process.exitValue()).as(Files.readString(log)).isEqualTo(code);
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    static final class Application {
+        public static void main(String[] arguments) {
+            RunningShop shop = RunningShop.start(Path.of(arguments[0]), "spring.muster.exit-when-stopped=true");
+            if (arguments[1].equals("close")) {
+                shop.close();
+            } else {
+                Cluster cluster = Cluster.get(shop.node().system().classicSystem());
+                cluster.down(cluster.selfAddress());
+            }
+        }
+    }
+}
