@@ -24,7 +24,7 @@ class ShardingLayersTest {
             spi:
             pekko:
             foundation.schema:
-            foundation.codec:        spi foundation.schema pekko.ProtobufMessage
+            foundation.codec:        spi foundation.schema
             foundation.json:         foundation.codec foundation.schema
             foundation.memory:       foundation.codec
             foundation.observation:  foundation.codec

@@ -18,7 +18,6 @@
  *       use {@code JournalProtocol}, {@code SnapshotProtocol}, and the methods of {@code Persistence} that find a
  *       plugin and its settings.
  *   <li>{@link Members} reads {@code upNumber}, so that placement can find the newest release.
- *   <li>{@link ProtobufMessage} uses Pekko's shaded Protocol Buffers, so that Kotlin's metadata needs no library.
  * </ul>
  */
 @Internal

@@ -1,9 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
-import dev.muster.sharding.pekko.ProtobufMessage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.annotation.Annotation;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -110,7 +108,7 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
             if (!isClass || !data.startsWith("\0")) {
                 return new KotlinMetadata(Kind.OTHER, List.of(), List.of());
             }
-            InputStream in = new ByteArrayInputStream(data.substring(1).getBytes(StandardCharsets.ISO_8859_1));
+            ByteArrayInputStream in = new ByteArrayInputStream(data.substring(1).getBytes(StandardCharsets.ISO_8859_1));
             ProtobufMessage.skipDelimited(in);
             return parse(ProtobufMessage.parse(in), (String[]) readAnnotationElement(annotation, "d2"));
         } catch (IOException | ReflectiveOperationException | IndexOutOfBoundsException unreadable) {
