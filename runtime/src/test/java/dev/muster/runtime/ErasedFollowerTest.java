@@ -85,7 +85,7 @@ class ErasedFollowerTest {
 
         record Lines() implements Request<Archive, List<String>> {}
 
-        record Close() implements Request<Archive, Void> {}
+        record Erase() implements Request<Archive, Void> {}
 
         private final EntityContext<Archive> context = EntityContext.of(this);
 
@@ -96,7 +96,7 @@ class ErasedFollowerTest {
                 context.follow("it", context.replicated().counters().get("c"), value -> new Keep(0, "c" + value));
                 return done();
             });
-            on(Close.class, close -> forget().thenDone());
+            on(Erase.class, erase -> forget().thenDone());
             on(
                     Keep.class,
                     keep -> save(new Kept(
@@ -145,7 +145,7 @@ class ErasedFollowerTest {
         EntityRef<Archive> archive = app.entity(Archive.class, id);
         archive.await(new Archive.Keep(0, "old"));
         app.settle();
-        archive.await(new Archive.Close());
+        archive.await(new Archive.Erase());
         Collected<List<String>> lines = app.collect(archive.watch(new Archive.Lines()));
         app.injectFaults(InjectedFault.HAND_OFF);
         app.advance(TICK.multipliedBy(5));
