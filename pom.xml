@@ -512,6 +512,7 @@
               dev.muster.runtime.view,
               dev.muster.sharding.bridge,
               dev.muster.sharding.bridge.startup,
+              dev.muster.sharding.classfile,
               dev.muster.sharding.cluster,
               dev.muster.sharding.cluster.placement,
               dev.muster.sharding.cluster.release,

@@ -22,7 +22,8 @@ class ShardingLayersTest {
     /** What each package may use, from the lowest layer up. {@code group.*} stands for all packages of a group. */
     private static final Map<String, List<String>> PACKAGES = parse("""
             spi:
-            pekko:
+            classfile:
+            pekko:                   classfile
             foundation.schema:
             foundation.codec:        spi foundation.schema
             foundation.json:         foundation.codec foundation.schema
@@ -85,7 +86,7 @@ class ShardingLayersTest {
             runtime.consumer:       testkit.simulation
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
-            runtime.kit:            testkit.simulation foundation.request.SuspendedSenders
+            runtime.kit:            classfile testkit.simulation foundation.request.SuspendedSenders
             runtime.node:           limit.RateLimitStats foundation.codec.ShardingStats
             runtime.overload:       foundation.codec.ShardingStats
             runtime.schedule:       core.delivery.Recurrence foundation.codec foundation.request testkit.simulation

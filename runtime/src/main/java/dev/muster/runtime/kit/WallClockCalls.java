@@ -4,13 +4,9 @@ import dev.muster.membership.log.MutedThreads;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.classfile.ConstantPool;
 import dev.muster.sharding.testkit.simulation.Trace;
-import java.io.BufferedInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -60,14 +56,14 @@ final class WallClockCalls {
         for (Class<?> type = entityClass;
                 type != null && !type.getPackageName().equals(Entity.class.getPackageName());
                 type = type.getSuperclass()) {
-            try (InputStream file =
-                    type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
-                if (file != null) {
-                    readCalledMethods(new DataInputStream(new BufferedInputStream(file))).stream()
-                            .filter(WALL_CLOCK.asMatchPredicate())
-                            .map(method -> method.substring(0, method.indexOf('(')))
-                            .forEach(method -> calls.add(method.substring(method.lastIndexOf('/') + 1) + "()"));
-                }
+            try {
+                ConstantPool.of(type).stream()
+                        .flatMap(pool -> pool.members().stream())
+                        .filter(member -> member.descriptor().startsWith("("))
+                        .map(WallClockCalls::signatureOf)
+                        .filter(WALL_CLOCK.asMatchPredicate())
+                        .map(method -> method.substring(0, method.indexOf('(')))
+                        .forEach(method -> calls.add(method.substring(method.lastIndexOf('/') + 1) + "()"));
             } catch (IOException unreadable) {
                 LOG.debug("Failed to check [{}] for calls to the wall clock", type.getName(), unreadable);
             }
@@ -75,36 +71,8 @@ final class WallClockCalls {
         return calls;
     }
 
-    /** Returns the methods in the form {@code java/time/Instant.now()Ljava/time/Instant;}. */
-    private static List<String> readCalledMethods(DataInputStream in) throws IOException {
-        in.skipNBytes(8); // The magic number and the version
-        int count = in.readUnsignedShort();
-        String[] texts = new String[count];
-        int[] first = new int[count];
-        int[] second = new int[count];
-        List<Integer> methods = new ArrayList<>();
-        int index = 1;
-        while (index < count) {
-            int tag = in.readUnsignedByte();
-            switch (tag) {
-                case 1 -> texts[index] = in.readUTF();
-                case 7, 8, 16, 19, 20 -> first[index] = in.readUnsignedShort();
-                case 3, 4, 9, 10, 11, 12, 17, 18 -> {
-                    first[index] = in.readUnsignedShort();
-                    second[index] = in.readUnsignedShort();
-                }
-                case 5, 6 -> in.skipNBytes(8);
-                case 15 -> in.skipNBytes(3);
-                default -> throw new IOException("unknown constant pool tag " + tag);
-            }
-            if (tag == 10 || tag == 11) { // Methodref and InterfaceMethodref
-                methods.add(index);
-            }
-            index += tag == 5 || tag == 6 ? 2 : 1; // A long or a double takes two entries.
-        }
-        return methods.stream()
-                .map(method -> texts[first[first[method]]] + "." + texts[first[second[method]]]
-                        + texts[second[second[method]]])
-                .toList();
+    /** Returns a member in the form {@code java/time/Instant.now()Ljava/time/Instant;}. */
+    private static String signatureOf(ConstantPool.Member member) {
+        return member.owner().replace('.', '/') + "." + member.name() + member.descriptor();
     }
 }

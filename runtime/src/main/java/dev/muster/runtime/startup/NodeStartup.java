@@ -196,6 +196,7 @@ public final class NodeStartup {
     }
 
     private static StartedNode startWithRetries(NodeDeclarations declarations, Function<NodeComponents, Node> newNode) {
+        PekkoVersionCheck.requireSupported();
         Application application = Application.of(declarations);
         return ContextClassLoaderFallback.callWithUsableLoader(() -> {
             StartupPlan uncheckedPlan = StartupPlan.create(

@@ -34,9 +34,6 @@ import scala.jdk.javaapi.DurationConverters;
  * for this, but its sharding guardian does not create a singleton for an entity type that already has one.
  */
 public final class CoordinatorSingleton {
-    /** The Pekko releases whose internals {@link CoordinatorActor} is written against. */
-    private static final String SUPPORTED_PEKKO_VERSION_PREFIX = "1.7.";
-
     /** Empty on a node that has no store, and missing in a plain Pekko application. */
     private static final String JOURNAL_IDENTITY_KEY = "muster.journal-identity";
 
@@ -47,8 +44,8 @@ public final class CoordinatorSingleton {
 
     /**
      * Starts the coordinator singleton of an entity type and then its region, and returns the region. Pekko's own
-     * coordinator is used instead on an unsupported Pekko release, or if the application has configured a sharding role
-     * or a different state store.
+     * coordinator is used instead if the application has configured a sharding role or a different state store. The
+     * caller must first check {@link CoordinatorSupport#isAvailable}.
      */
     public static ActorRef startWithRegion(
             Supplier<ActorRef> startRegion,
@@ -56,8 +53,7 @@ public final class CoordinatorSingleton {
             String typeName,
             ClusterShardingSettings settings,
             BatchAllocationStrategy allocation) {
-        if (!Version.current().startsWith(SUPPORTED_PEKKO_VERSION_PREFIX)
-                || settings.role().isDefined()
+        if (settings.role().isDefined()
                 || !settings.stateStoreMode().equals(ClusterShardingSettings.StateStoreModeDData())) {
             return startRegion.get();
         }

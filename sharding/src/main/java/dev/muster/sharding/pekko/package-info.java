@@ -8,8 +8,9 @@
  *       path from a coordinator to its regions.
  *   <li>{@code HandOffWorker} extends {@code RebalanceWorker}, to repeat the messages of a hand-off.
  *   <li>{@link CoordinatorSingleton} installs that coordinator, for which Pekko has no setting. It reads the sharding
- *       guardian by reflection, adds a child to its {@code ActorCell}, and copies the names of its children. It is
- *       the only class that checks Pekko's version.
+ *       guardian by reflection, adds a child to its {@code ActorCell}, and copies the names of its children.
+ *   <li>{@link CoordinatorSupport} checks that Pekko has what the coordinator's classes need. It reads their references
+ *       from their class files. Add to it any new class of the coordinator, and any name that is matched as text.
  *   <li>{@code RememberedShardsActor} and {@code AllShardsRemembered} implement {@code RememberEntitiesProvider} and
  *       its protocol, so that a coordinator works without a store.
  *   <li>{@link RememberEntitiesFormat} has the persistence ids and stored classes of remembered entities, so that a

@@ -7,6 +7,7 @@ import dev.muster.sharding.Remember;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.pekko.CoordinatorSingleton;
+import dev.muster.sharding.pekko.CoordinatorSupport;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -58,7 +59,9 @@ final class PekkoSharding {
                         new ShardMessageExtractor(settings.shards()),
                         allocation,
                         ShardOwnerActor.Signal.STOP);
-        ActorRef started = CoordinatorSingleton.startWithRegion(region, system, typeName, pekkoSettings, allocation);
+        ActorRef started = CoordinatorSupport.of(system).isAvailable()
+                ? CoordinatorSingleton.startWithRegion(region, system, typeName, pekkoSettings, allocation)
+                : region.get();
         reserveTypeKey(system, typeName);
         return started;
     }
