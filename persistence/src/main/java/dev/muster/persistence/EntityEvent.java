@@ -1,6 +1,7 @@
 package dev.muster.persistence;
 
 import java.time.Instant;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -15,13 +16,27 @@ import org.jspecify.annotations.Nullable;
  * @param storedAt when the event was stored, by the writing node's clock on SQLite and the servers' clock on Cassandra
  * @param offset the offset from which to resume reading after this event
  * @param event the event, or null for a gap
+ * @param context the keys of the request context that the entity has stored with the event, such as the user. It is
+ *     empty for an event that is read directly from an {@link EventLog}
  */
 public record EntityEvent<V>(
         String persistenceId,
         long sequenceNr,
         Instant storedAt,
         EventOffset offset,
-        @Nullable V event) {
+        @Nullable V event,
+        Map<String, String> context) {
+    /** Creates an event without a request context. */
+    public EntityEvent(String persistenceId, long sequenceNr, Instant storedAt, EventOffset offset, @Nullable V event) {
+        this(persistenceId, sequenceNr, storedAt, offset, event, Map.of());
+    }
+
+    /** Returns a copy with another request context. */
+    public EntityEvent<V> withContext(Map<String, String> newContext) {
+        return newContext.equals(context)
+                ? this
+                : new EntityEvent<>(persistenceId, sequenceNr, storedAt, offset, event, newContext);
+    }
 
     /**
      * Returns the event. This method throws for a gap, so that missing events cannot be skipped by accident.
@@ -62,6 +77,6 @@ public record EntityEvent<V>(
      */
     public <W> EntityEvent<W> map(Function<? super V, ? extends W> function) {
         return new EntityEvent<>(
-                persistenceId, sequenceNr, storedAt, offset, event == null ? null : function.apply(event));
+                persistenceId, sequenceNr, storedAt, offset, event == null ? null : function.apply(event), context);
     }
 }

@@ -6,6 +6,7 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.sharding.Sharding;
+import dev.muster.sharding.bridge.StoredEventNames;
 import java.util.function.Supplier;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.javadsl.Source;
@@ -84,6 +85,9 @@ public final class EntityEvents<V> {
     public Source<EntityEvent<V>, NotUsed> after(EventOffset offset) {
         return log.events(sharding.storedName(type), slices, offset)
                 .filter(stored -> stored.isGap() || sharding.isStoredEvent(stored.event()))
-                .map(stored -> stored.map(event -> (V) sharding.storedEvent(type, event)));
+                .map(stored -> {
+                    EntityEvent<V> decoded = stored.map(event -> (V) sharding.storedEvent(type, event));
+                    return decoded.isGap() ? decoded : decoded.withContext(StoredEventNames.contextOf(stored.event()));
+                });
     }
 }

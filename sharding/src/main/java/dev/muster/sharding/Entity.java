@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -173,6 +174,41 @@ public abstract class Entity<E extends Entity<E>> {
     protected final <Q extends Request<E, ?>, O> void downcastRequest(
             Class<Q> currentType, Class<O> oldType, Function<? super Q, ? extends O> downcast) {
         runtime.addRequestDowncast(currentType, oldType, request -> downcast.apply(currentType.cast(request)));
+    }
+
+    /**
+     * Registers a check that runs before the handler of every ask, tell, watched query and incoming outbox message, and
+     * refuses the request by throwing {@link RequestRejected}. Call this in the constructor.
+     *
+     * <pre>{@code
+     * checkRequests((request, context) -> {
+     *     if (!context.get("tenant").equals(Optional.of(state().tenant()))) {
+     *         throw RequestRejected.withCode("forbidden", "This account belongs to another tenant.");
+     *     }
+     * });
+     * }</pre>
+     *
+     * <p>Timers, reminders, pipes and the replies to outbox messages are not checked. A retry with an idempotency key is
+     * checked before it gets the stored reply, and fails with {@link RequestForgotten} if it is refused. In a workflow,
+     * repairs and {@link Workflow#describeRun} are checked only if they have a context, so that an operator can send
+     * them.
+     *
+     * @param check runs on the entity's thread and may read its state, but must not change or send anything. If it
+     *     throws anything else, the request fails with {@link EntityFailed}, and the entity keeps running
+     * @throws IllegalStateException if a check is already registered, or the constructor has returned
+     */
+    @SuppressWarnings("unchecked") // The runtime passes only requests of this entity.
+    protected void checkRequests(BiConsumer<? super Request<E, ?>, RequestContext> check) {
+        Objects.requireNonNull(check, "the check must not be null");
+        runtime.setRequestCheck((request, context) -> {
+            if (isSubjectToCheck(request, context)) {
+                check.accept((Request<E, ?>) request, context);
+            }
+        });
+    }
+
+    boolean isSubjectToCheck(Object request, RequestContext context) {
+        return true;
     }
 
     /** Returns an effect that replies with {@code value} and leaves the stored state unchanged. */

@@ -61,7 +61,8 @@ public final class EntityKit<E extends Entity<E>> {
 
     /**
      * Sends a request, runs its handler and applies the effect before returning. Queued responses and pipe results are
-     * processed before and after the request.
+     * processed before and after the request. It carries the {@linkplain RequestContext#current() current context}, so
+     * write {@code context.call(() -> kit.ask(request))} to give it one.
      *
      * @return the reply or rejection, and the events that the request wrote
      * @throws EntityFailed if the handler throws; as on a node, the entity has restarted from its stored state by then
@@ -161,6 +162,11 @@ public final class EntityKit<E extends Entity<E>> {
      * {@code advance(Duration.ZERO)} first to include their effects.
      */
     public List<Object> events() {
+        return host.events().stream().map(EventWithContext::event).toList();
+    }
+
+    /** Like {@link #events}, with the request context that is stored with each event. */
+    public List<EventWithContext<Object>> eventsWithContexts() {
         return host.events();
     }
 

@@ -26,6 +26,20 @@ public interface EntityRef<E extends Entity<E>> {
     String id();
 
     /**
+     * Returns a reference whose asks, tells, watches and outbox messages carry this context, instead of the {@linkplain
+     * RequestContext#current() current one} of the thread that sends them.
+     *
+     * <p>While a member runs a version of Muster without request contexts, a request that has one waits, like any that
+     * {@linkplain #ask(Request) its owner does not support yet}.
+     *
+     * @throws UnsupportedOperationException for a reference of the HTTP client, because only the server decides the
+     *     context of an outside caller
+     */
+    default EntityRef<E> withContext(RequestContext context) {
+        throw new UnsupportedOperationException("this EntityRef does not support withContext(...)");
+    }
+
+    /**
      * Sends a request and returns its reply asynchronously. The timeout is the entity type's
      * {@linkplain EntitySettings#askTimeout() ask timeout}, 5 seconds by default.
      *

@@ -98,6 +98,18 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
     }
 
     /**
+     * Stores these keys of the {@link RequestContext} with every event, for example for an audit log. Consumers get
+     * them from {@code EntityEvent.context()}, and feeds through {@link Feed#withContexts}. They are deleted and erased
+     * with the event. Call this in the constructor. By default, events have no context.
+     *
+     * @throws IllegalArgumentException if a key is not valid
+     * @throws IllegalStateException if the constructor has returned
+     */
+    protected void storeContextWithEvents(String... keys) {
+        runtime().addStoredContextKeys(List.of(keys));
+    }
+
+    /**
      * Registers a conversion from an older version of an event to a current event, which is applied whenever a stored
      * event is read. Call this in the constructor. Keep the old version as a record with its old {@linkplain Wire wire
      * name} and version, and give the current record the next version:

@@ -27,4 +27,14 @@ public interface Feed<T> extends LivePublisher<Update<T>> {
     default LivePublisher<Update<T>> after(long sequenceNr) {
         return after(new FeedPosition(0, sequenceNr));
     }
+
+    /**
+     * Returns the same events, each with the request context that was {@linkplain
+     * EventSourcedEntity#storeContextWithEvents stored with it}. Call this before {@link #after}.
+     *
+     * @throws UnsupportedOperationException if this is a topic
+     */
+    default Feed<EventWithContext<T>> withContexts() {
+        throw new UnsupportedOperationException("only the events of an entity have request contexts");
+    }
 }

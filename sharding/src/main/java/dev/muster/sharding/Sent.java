@@ -47,6 +47,11 @@ public final class Sent {
         return message.request();
     }
 
+    /** Returns the context that the receiver would get. */
+    public RequestContext context() {
+        return message.context();
+    }
+
     /** Returns whether the sender expects a reply. */
     public Kind kind() {
         return message.kind();

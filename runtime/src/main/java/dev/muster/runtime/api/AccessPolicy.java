@@ -2,6 +2,7 @@ package dev.muster.runtime.api;
 
 import dev.muster.membership.address.HostName;
 import dev.muster.runtime.http.SocketPolicy;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.json.ProblemType;
 import java.net.InetAddress;
 import java.util.Objects;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 record AccessPolicy(
         @Nullable Function<Caller, Optional<String>> authenticator,
+        @Nullable Function<Caller, RequestContext> contextSource,
         @Nullable Predicate<ApiCall> authorizer,
         boolean allowsAnyCaller,
         Set<String> origins) {
@@ -26,12 +28,12 @@ record AccessPolicy(
     private static final Pattern HEADER_NAMES = Pattern.compile("[\\w, -]{1,2000}");
 
     boolean hasHooks() {
-        return authenticator != null || authorizer != null;
+        return authenticator != null || contextSource != null || authorizer != null;
     }
 
     /** Returns whether callers on other machines are served. */
     boolean isOpen() {
-        return allowsAnyCaller || hasHooks();
+        return allowsAnyCaller || authenticator != null || authorizer != null;
     }
 
     /** Applies the rules that need no hook. Throws {@link ApiProblem} if the caller is refused. */
@@ -80,6 +82,14 @@ record AccessPolicy(
                 .map(caller::withPrincipal)
                 .orElseThrow(
                         () -> new ApiProblem(ProblemType.UNAUTHENTICATED, "The credentials are missing or not valid."));
+    }
+
+    /** Returns an authenticated caller with the context for its requests. May block. */
+    Caller addContext(Caller caller) {
+        return contextSource == null
+                ? caller
+                : caller.withContext(
+                        Objects.requireNonNull(contextSource.apply(caller), "the request context hook returned null"));
     }
 
     /** Throws {@link ApiProblem} if the call is refused. May block. */

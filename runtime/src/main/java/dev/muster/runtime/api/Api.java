@@ -4,6 +4,7 @@ import dev.muster.runtime.web.HttpProblem;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.RequestJson;
@@ -54,6 +55,7 @@ public final class Api {
     private final Set<String> origins = new LinkedHashSet<>();
     private @Nullable Function<Caller, Optional<String>> authenticator;
     private @Nullable Predicate<ApiCall> authorizer;
+    private @Nullable Function<Caller, RequestContext> contextSource;
     private boolean allowsAnyCaller;
     private boolean requiresKeys;
     private Info info = new Info("Muster API", "1");
@@ -189,6 +191,25 @@ public final class Api {
     }
 
     /**
+     * Sets the hook that gives a caller's requests and watches their {@link RequestContext}. A caller cannot set the
+     * context itself, so it is only as forgeable as the headers that this hook trusts.
+     *
+     * <pre>{@code
+     * api.requestContext(caller -> RequestContext.of("user", caller.principal().orElseThrow()));
+     * }</pre>
+     *
+     * <p>The hook runs after that of {@link #authenticate} and before that of {@link #authorize}, on the same threads
+     * and with the same limits. If it throws, the request is not sent.
+     *
+     * @throws IllegalStateException if this hook is already set
+     */
+    public Api requestContext(Function<Caller, RequestContext> hook) {
+        requireUnset(contextSource, "requestContext");
+        contextSource = Objects.requireNonNull(hook, "hook");
+        return this;
+    }
+
+    /**
      * Serves every caller that can connect, without a hook. Use it only if the network or a gateway restricts access.
      */
     public Api allowAnyCaller() {
@@ -262,7 +283,7 @@ public final class Api {
     }
 
     AccessPolicy accessPolicy() {
-        return new AccessPolicy(authenticator, authorizer, allowsAnyCaller, Set.copyOf(origins));
+        return new AccessPolicy(authenticator, contextSource, authorizer, allowsAnyCaller, Set.copyOf(origins));
     }
 
     private void add(Class<?> type, Class<?> request, boolean isQuery) {

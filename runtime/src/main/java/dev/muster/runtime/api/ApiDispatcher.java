@@ -249,7 +249,7 @@ public final class ApiDispatcher implements AutoCloseable {
         }
         String method = target.isWatch() ? "GET" : "POST";
         return request.method().equals(method)
-                ? prepareEntityCall(call, caller, target, operation.forCaller(caller))
+                ? prepareEntityCall(call, access.addContext(caller), target, operation.forCaller(caller))
                 : refuseMethod(method);
     }
 
@@ -260,7 +260,7 @@ public final class ApiDispatcher implements AutoCloseable {
         RequestBodies.Charge charge = call.charge();
         EntityRef<E> entity;
         try {
-            entity = node.entity((Class<E>) operation.type(), target.id());
+            entity = node.entity((Class<E>) operation.type(), target.id()).withContext(caller.context());
         } catch (IllegalArgumentException invalidId) {
             throw ApiProblem.invalid(String.valueOf(invalidId.getMessage()));
         }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.sharding.RequestContext;
 import java.net.InetAddress;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -16,16 +17,19 @@ public final class Caller {
     private final Map<String, List<String>> headers;
     private final List<X509Certificate> certificates;
     private final @Nullable String principal;
+    private final RequestContext context;
 
     private Caller(
             @Nullable InetAddress address,
             Map<String, List<String>> headers,
             List<X509Certificate> certificates,
-            @Nullable String principal) {
+            @Nullable String principal,
+            RequestContext context) {
         this.address = address;
         this.headers = headers;
         this.certificates = certificates;
         this.principal = principal;
+        this.context = context;
     }
 
     /**
@@ -41,17 +45,30 @@ public final class Caller {
                 List.copyOf(values),
                 (first, second) ->
                         Stream.concat(first.stream(), second.stream()).toList()));
-        return new Caller(address, copy, List.of(), null);
+        return new Caller(address, copy, List.of(), null, RequestContext.empty());
     }
 
     /** Returns a copy with the certificate chain that the server has verified. */
     public Caller withCertificates(List<X509Certificate> chain) {
-        return new Caller(address, headers, List.copyOf(chain), principal);
+        return new Caller(address, headers, List.copyOf(chain), principal, context);
     }
 
     /** Returns a copy with the name of the authenticated user. */
     public Caller withPrincipal(String name) {
-        return new Caller(address, headers, certificates, Objects.requireNonNull(name, "name"));
+        return new Caller(address, headers, certificates, Objects.requireNonNull(name, "name"), context);
+    }
+
+    /** Returns a copy whose requests carry a context, which the server has derived from the authenticated user. */
+    public Caller withContext(RequestContext newContext) {
+        return new Caller(address, headers, certificates, principal, Objects.requireNonNull(newContext, "context"));
+    }
+
+    /**
+     * Returns the context from {@link Api#requestContext}, or else the one that the application's own server has set.
+     * No header contributes to it by itself.
+     */
+    public RequestContext context() {
+        return context;
     }
 
     /** Returns the other end of the connection, which is the proxy if there is one; empty if it is not known. */

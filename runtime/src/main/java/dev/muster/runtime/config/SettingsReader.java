@@ -17,6 +17,7 @@ import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.bridge.ShardingConfig;
 import dev.muster.sharding.cluster.release.MessageRoles;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.observation.EntityMdc;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -197,6 +198,7 @@ public final class SettingsReader {
             Config muster = merged.getConfig(ROOT);
             requireJournalFileUnset(muster.getString("persistence.sqlite.file"));
             MessageRoles.limitRole(merged); // validates muster.largest-message
+            EntityMdc.readLoggedKeys(merged);
             MemoryBudget.fromConfig(merged); // validates muster.memory-budget
             ShardingConfig.validate(merged);
             return new NodeSettings(

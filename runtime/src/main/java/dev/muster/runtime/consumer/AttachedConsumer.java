@@ -5,6 +5,7 @@ import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
 import dev.muster.runtime.consumer.LayoutElection.Vote;
+import dev.muster.sharding.bridge.StoredEventNames;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
@@ -142,7 +143,8 @@ final class AttachedConsumer<V> {
                     "the stored event cannot be deserialized: " + ConsumerFailures.describe(damaged.cause()),
                     damaged.cause());
         }
-        return stored.map(event -> (V) host.decodeEvent(definition.entityClass(), event));
+        EntityEvent<V> decoded = stored.map(event -> (V) host.decodeEvent(definition.entityClass(), event));
+        return decoded.isGap() ? decoded : decoded.withContext(StoredEventNames.contextOf(stored.event()));
     }
 
     /**

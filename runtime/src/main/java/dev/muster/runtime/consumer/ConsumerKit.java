@@ -7,7 +7,9 @@ import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.bridge.ForwardedMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -179,11 +181,11 @@ public final class ConsumerKit<E extends Entity<E>, V> {
      */
     public void read(EntityKit<E> entityKit) {
         String id = entityKit.persistenceId();
-        List<Object> events = entityKit.events();
+        List<EventWithContext<Object>> events = entityKit.eventsWithContexts();
         long generationStart = handlesErasures ? entityKit.erasureCount() * JournalGenerations.SPAN : 0;
         if (generationStart > lastSequenceNrs.getOrDefault(id, 0L)) {
             eventLog.values().removeIf(item -> item.persistenceId().equals(id));
-            append(entityKit, generationStart, ConsumerLog.Erasure.INSTANCE);
+            append(entityKit, generationStart, ConsumerLog.Erasure.INSTANCE, RequestContext.empty());
         }
         int knownCount = (int) (lastSequenceNrs.getOrDefault(id, 0L) - generationStart);
         if (events.size() < knownCount) {
@@ -191,16 +193,22 @@ public final class ConsumerKit<E extends Entity<E>, V> {
                     + ", so it was erased; add an erasure handler, or create a new ConsumerKit");
         }
         for (int index = knownCount; index < events.size(); index++) {
-            append(entityKit, generationStart + index + 1, events.get(index));
+            append(
+                    entityKit,
+                    generationStart + index + 1,
+                    events.get(index).event(),
+                    events.get(index).context());
         }
         handlePendingEvents();
     }
 
     @SuppressWarnings("unchecked") // An entity of class E stores only values of V, and see ErasureItems.
-    private void append(EntityKit<E> entityKit, long sequenceNr, Object payload) {
+    private void append(EntityKit<E> entityKit, long sequenceNr, Object payload, RequestContext context) {
         EventOffset offset = new EventOffset(Integer.toString(++lastPosition));
-        eventLog.put(lastPosition, new EntityEvent<>(entityKit.persistenceId(), sequenceNr, entityKit.now(), offset, (V)
-                payload));
+        eventLog.put(
+                lastPosition,
+                new EntityEvent<>(
+                        entityKit.persistenceId(), sequenceNr, entityKit.now(), offset, (V) payload, context.asMap()));
         lastSequenceNrs.put(entityKit.persistenceId(), sequenceNr);
     }
 

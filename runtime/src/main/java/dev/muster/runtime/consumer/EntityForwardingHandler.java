@@ -7,6 +7,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.bridge.ForwardedMessage;
 import dev.muster.sharding.bridge.Forwarder;
 import dev.muster.sharding.bridge.Forwarder.Forward;
@@ -24,7 +25,7 @@ import java.util.function.Supplier;
 /**
  * Turns a consumer's events into messages to other entities. There is one {@link Forwarder} per source entity. It
  * stores the messages together with the event's sequence number, so each event takes effect once, even if the event log
- * delivers it again.
+ * delivers it again. The messages carry the context that is stored with the event.
  */
 final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<V> {
     /** Multiplied by the forwarder's ask timeout, this is about as long as the time limit for one event. */
@@ -68,7 +69,7 @@ final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<
         if (messages.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        return ask(control, forwarder, new Forward(position, messages));
+        return ask(control, forwarder.withContext(RequestContext.of(event.context())), new Forward(position, messages));
     }
 
     /**

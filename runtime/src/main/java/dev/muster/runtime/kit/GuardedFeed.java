@@ -1,5 +1,6 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.LivePublisher;
@@ -38,6 +39,11 @@ public class GuardedFeed<T> implements PositionedFeed<T> {
         String subject = start == null ? "the feed" : "the feed after " + start;
         new GuardedPublisher<>(run, source, subject, start == null ? target : target.after(start))
                 .subscribe(subscriber);
+    }
+
+    @Override
+    public Feed<EventWithContext<T>> withContexts() {
+        return new GuardedFeed<>(run, source, target.withContexts(), start);
     }
 
     @Override

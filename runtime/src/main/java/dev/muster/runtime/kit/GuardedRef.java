@@ -5,6 +5,7 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
@@ -32,6 +33,11 @@ public final class GuardedRef<E extends Entity<E>> implements EntityRef<E> {
     @Override
     public String id() {
         return target.id();
+    }
+
+    @Override
+    public EntityRef<E> withContext(RequestContext context) {
+        return new GuardedRef<>(run, label, target.withContext(context));
     }
 
     @Override

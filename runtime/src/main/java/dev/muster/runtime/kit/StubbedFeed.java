@@ -1,8 +1,10 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.LivePublisher;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,10 +15,28 @@ import org.jspecify.annotations.Nullable;
 final class StubbedFeed<V> implements Feed<V> {
     private final List<V> events = new ArrayList<>();
     private final List<Reader> readers = new ArrayList<>();
+    private @Nullable StubbedFeed<EventWithContext<V>> withContexts;
 
     void append(V event) {
         events.add(event);
         List.copyOf(readers).forEach(Reader::deliver);
+        if (withContexts != null) {
+            withContexts.append(new EventWithContext<>(event, RequestContext.empty()));
+        }
+    }
+
+    /** The test gives events without contexts. */
+    @Override
+    public Feed<EventWithContext<V>> withContexts() {
+        StubbedFeed<EventWithContext<V>> feed = withContexts;
+        if (feed == null) {
+            feed = new StubbedFeed<>();
+            for (V event : events) {
+                feed.append(new EventWithContext<>(event, RequestContext.empty()));
+            }
+            withContexts = feed;
+        }
+        return feed;
     }
 
     @Override

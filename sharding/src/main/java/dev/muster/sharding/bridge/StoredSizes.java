@@ -1,6 +1,7 @@
 package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.core.storage.StoredEvent;
+import dev.muster.sharding.foundation.request.ContextText;
 
 /** Measures journal payloads for the modules that cannot see their classes. */
 public final class StoredSizes {
@@ -8,6 +9,8 @@ public final class StoredSizes {
 
     /** Returns the encoded size of an entity's event, or 0 for any other payload. */
     public static int eventBytesOf(Object payload) {
-        return payload instanceof StoredEvent stored ? stored.event().cbor().size() : 0;
+        return payload instanceof StoredEvent stored
+                ? stored.event().cbor().size() + ContextText.estimateBytes(stored.context())
+                : 0;
     }
 }

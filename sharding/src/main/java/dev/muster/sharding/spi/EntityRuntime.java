@@ -3,13 +3,16 @@ package dev.muster.sharding.spi;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Timers;
 import dev.muster.sharding.Topic;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +32,10 @@ public interface EntityRuntime<E extends Entity<E>> {
     void addReplyHandler(Class<?> type, BiFunction<Object, @Nullable Object, Effect<?>> handler);
 
     void addRejectionHandler(Class<?> type, BiFunction<Object, RequestRejected, Effect<?>> handler);
+
+    void setRequestCheck(BiConsumer<Object, RequestContext> check);
+
+    void addStoredContextKeys(List<String> keys);
 
     void addRequestUpcast(Class<?> legacy, Class<?> current, Function<Object, Object> upcast);
 

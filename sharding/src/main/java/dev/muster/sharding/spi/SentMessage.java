@@ -1,6 +1,7 @@
 package dev.muster.sharding.spi;
 
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Sent;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,8 @@ public interface SentMessage {
     Object request();
 
     Sent.Kind kind();
+
+    RequestContext context();
 
     boolean isAnswered();
 

@@ -10,6 +10,7 @@ import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
@@ -302,7 +303,7 @@ public final class KitHost<E extends Entity<E>> {
         return erasureCount;
     }
 
-    public List<Object> events() {
+    public List<EventWithContext<Object>> events() {
         return store.events();
     }
 
@@ -460,7 +461,8 @@ public final class KitHost<E extends Entity<E>> {
         public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> target, String targetId, EntityBehavior sender) {
             return target.equals(type) && targetId.equals(id)
                     ? node.entityRef(target, targetId, sender)
-                    : new StubbedRef<>(target, EntityName.requireValidId(targetId), sender, otherEntities, cluster);
+                    : new StubbedRef<>(
+                            target, EntityName.requireValidId(targetId), sender, otherEntities, cluster, null);
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.muster.sharding.testkit;
 
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Sent;
 import dev.muster.sharding.Sent.Kind;
 import dev.muster.sharding.foundation.codec.CodecRoundTrip;
@@ -18,13 +19,15 @@ final class KitMessage implements SentMessage {
     private final String id;
     private final Object request;
     private final Kind kind;
+    private final RequestContext context;
     private final CompletableFuture<@Nullable Object> replyFuture = new CompletableFuture<>();
 
-    KitMessage(Class<?> type, String id, Object request, Kind kind) {
+    KitMessage(Class<?> type, String id, Object request, Kind kind, RequestContext context) {
         this.type = type;
         this.id = id;
         this.request = request;
         this.kind = kind;
+        this.context = context;
     }
 
     @Override
@@ -45,6 +48,11 @@ final class KitMessage implements SentMessage {
     @Override
     public Kind kind() {
         return kind;
+    }
+
+    @Override
+    public RequestContext context() {
+        return context;
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.muster.sharding.testkit;
 
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.Snapshot;
+import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.storage.StoredEvent;
@@ -42,8 +43,8 @@ final class KitStoreView {
     }
 
     /** Returns all events since the last erasure, including those that were deleted after a snapshot. */
-    List<Object> events() {
-        return new StoredEntity(cluster.store(), typeContext, id).events();
+    List<EventWithContext<Object>> events() {
+        return new StoredEntity(cluster.store(), typeContext, id).eventsWithContexts();
     }
 
     List<Object> eventsAfter(long sequenceNr) {

@@ -122,7 +122,8 @@ final class StubbedEntities {
         KitMessage sent = outboxMessages.get(key);
         if (sent == null) {
             DecodedRequest request = decode(message);
-            sent = new KitMessage(request.receiverType(), message.to().id(), request.value(), Sent.Kind.ASK);
+            sent = new KitMessage(
+                    request.receiverType(), message.to().id(), request.value(), Sent.Kind.ASK, message.context());
             outboxMessages.put(key, sent);
             onSent.accept(sent);
         }

@@ -5,6 +5,7 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Sent;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
@@ -17,17 +18,40 @@ import dev.muster.sharding.foundation.subscription.Feeds;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A reference to one of the {@link StubbedEntities}, which passes each request to the test. */
 record StubbedRef<E extends Entity<E>>(
-        Class<E> type, String id, EntityBehavior sender, StubbedEntities receivers, SimulatedCluster cluster)
+        Class<E> type,
+        String id,
+        EntityBehavior sender,
+        StubbedEntities receivers,
+        SimulatedCluster cluster,
+        @Nullable RequestContext context)
         implements EntityRef<E>, OutboxTarget {
 
     @Override
     public EntityName entityName() {
         return new EntityName(WireNames.nameOf(type), id);
+    }
+
+    @Override
+    public EntityRef<E> withContext(RequestContext newContext) {
+        return new StubbedRef<>(
+                type,
+                id,
+                sender,
+                receivers,
+                cluster,
+                Objects.requireNonNull(newContext, "the context must not be null"));
+    }
+
+    @Override
+    public RequestContext contextToSend() {
+        return context == null ? RequestContext.current() : context;
     }
 
     @Override
@@ -90,7 +114,8 @@ record StubbedRef<E extends Entity<E>>(
     }
 
     private KitMessage send(Request<E, ?> request, Sent.Kind kind, Duration timeout) {
-        KitMessage message = new KitMessage(type, id, CodecRoundTrip.roundTripRequest(type, request), kind);
+        KitMessage message =
+                new KitMessage(type, id, CodecRoundTrip.roundTripRequest(type, request), kind, contextToSend());
         Runnable send = () -> cluster.runOnKitThread("sent a request", () -> {
             receivers.receive(message);
             if (kind == Sent.Kind.ASK) {

@@ -2,6 +2,7 @@ package dev.muster.sharding.testkit;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
@@ -50,7 +51,8 @@ final class TestAsk implements ExpiringAsk {
         this.onComplete = onComplete;
         this.timeout = timeout;
         this.deadlineNanos = host.nanoTime() + timeout.toNanos();
-        this.delivery = new RequestDelivery(protocol.name(), entityId, request, this, key);
+        this.delivery = new RequestDelivery(protocol.name(), entityId, request, this, key)
+                .withContext(RequestContext.current());
     }
 
     RequestDelivery delivery() {

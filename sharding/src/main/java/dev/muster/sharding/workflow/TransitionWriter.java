@@ -3,10 +3,12 @@ package dev.muster.sharding.workflow;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.behavior.OutboxTarget;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
@@ -42,6 +44,13 @@ final class TransitionWriter<P> {
 
     Persisted<WorkflowState<P>> prepareWrite() {
         Persisted<WorkflowState<P>> write = context.host().prepareSave(after);
+        if (!context.storedState().isStarted()
+                && after.isStarted()
+                && !RequestContext.current().isEmpty()) {
+            context.behavior()
+                    .sideEffects()
+                    .attachToWrite(new DeliveryEntry.ProcessContext(RequestContext.current()), after);
+        }
         updateStuckRegistry();
         endActions(transition.main());
         transition.allBranches().forEach(this::endActions);
@@ -171,6 +180,6 @@ final class TransitionWriter<P> {
     }
 
     private void send(OutgoingMessage message) {
-        context.behavior().sideEffects().attachToWrite(message, after);
+        context.behavior().sideEffects().attachToWrite(message.withContext(RequestContext.current()), after);
     }
 }

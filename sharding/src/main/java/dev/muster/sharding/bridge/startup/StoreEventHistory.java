@@ -71,7 +71,8 @@ public final class StoreEventHistory implements EventHistory, Extension {
                 if (isFull.get()
                         || !page.add(
                                 entry.sequenceNr(),
-                                entry.payload() instanceof StoredEvent stored ? stored.event() : null)) {
+                                entry.payload() instanceof StoredEvent stored ? stored.event() : null,
+                                StoredEvent.contextOf(entry.payload()))) {
                     isFull.set(true);
                     throw new CancellationException("the page is full");
                 }

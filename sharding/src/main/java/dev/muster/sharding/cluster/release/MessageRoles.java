@@ -7,8 +7,11 @@ import java.util.Collection;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The cluster role with which a member advertises its message size limit. */
+/** The cluster roles with which a member advertises the messages that it accepts. */
 public final class MessageRoles {
+    /** The role of a member that keeps request contexts. */
+    public static final String CONTEXT_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "request-contexts";
+
     private static final String LIMIT_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "takes:";
     private static final Pattern LIMIT_PATTERN = Pattern.compile(LIMIT_PREFIX + "([0-9]{1,9})");
 

@@ -89,8 +89,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
         if (message instanceof EncodedReply answer) {
             WireFields.write(answer, out);
         } else if (message instanceof StoredEvent stored) {
-            out.writeString(stored.entityType());
-            WireFields.write(stored.event(), out);
+            stored.write(out);
         } else if (message instanceof StoredState stored) {
             writeState(stored, out);
         } else if (message instanceof StoredPatch patch) {
@@ -154,7 +153,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
     private static Envelope read(FrameReader in, String manifest) {
         return switch (manifest) {
             case "A" -> WireFields.readReply(in);
-            case "E" -> new StoredEvent(WireFields.readName(in), WireFields.readEncoded(in));
+            case "E" -> StoredEvent.read(in);
             case "S" -> new StoredState(WireFields.readEncoded(in));
             case "T" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readRepliesOnly(in));
             case "U" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readWithEntries(in));

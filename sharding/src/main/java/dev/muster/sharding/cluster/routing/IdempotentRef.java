@@ -4,6 +4,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -48,6 +49,7 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
 
     <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout, @Nullable ObservedActivity activity) {
         String trace = ObservedActivity.traceContextOf(activity);
+        RequestContext context = entity.contextToSend();
         ShardedRef<E> target;
         IdempotencyKey sentKey;
         try {
@@ -68,6 +70,7 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
                                 .minus(remaining),
                         sentKey,
                         trace,
+                        context,
                         held,
                         send),
                 activity);

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
@@ -46,7 +47,7 @@ public final class ShardedOutboxSender implements OutboxSender {
         try {
             EntityGateway gateway = requireGateway(message.to());
             Class<?> requestClass = gateway.protocol().requestClass(message.message());
-            return ask(message.to(), message.message(), key, requestClass, message.trace());
+            return ask(message.to(), message.message(), key, requestClass, message.trace(), message.context());
         } catch (ReleaseMismatchException unknown) {
             return CompletableFuture.failedFuture(new NotOwner(String.valueOf(unknown.getMessage())));
         }
@@ -57,7 +58,13 @@ public final class ShardedOutboxSender implements OutboxSender {
         EntityName sender = message.origin().sender();
         SettlementQueryKey key = new SettlementQueryKey(message.origin().generation(), message.number());
         try {
-            return ask(sender, SettlementQueryKey.NO_REQUEST, key, SettlementQueryKey.class, TraceContext.NONE)
+            return ask(
+                            sender,
+                            SettlementQueryKey.NO_REQUEST,
+                            key,
+                            SettlementQueryKey.class,
+                            TraceContext.NONE,
+                            RequestContext.empty())
                     .handle((reply, failure) -> InboxNotice.of(failure) instanceof InboxNotice.AlreadyHandled);
         } catch (ReleaseMismatchException unknown) {
             return CompletableFuture.completedFuture(false);
@@ -105,11 +112,17 @@ public final class ShardedOutboxSender implements OutboxSender {
     }
 
     private CompletionStage<@Nullable Object> ask(
-            EntityName to, EncodedValue request, DeliveryKey key, Class<?> requestClass, String trace) {
+            EntityName to,
+            EncodedValue request,
+            DeliveryKey key,
+            Class<?> requestClass,
+            String trace,
+            RequestContext context) {
         EntityGateway gateway = requireGateway(to);
         PendingAsk<@Nullable Object> pending = gateway.asks().newAsk(gateway, to.id(), requestClass, ASK_TIMEOUT);
         if (!pending.isFinished()) {
-            RequestDelivery delivery = new RequestDelivery(to.type(), to.id(), request, pending, key, trace);
+            RequestDelivery delivery =
+                    new RequestDelivery(to.type(), to.id(), request, pending, key, trace).withContext(context);
             pending.setDelivery(delivery);
             gateway.routeTo(to.id()).send(delivery, null);
         }

@@ -9,6 +9,7 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
@@ -34,6 +35,8 @@ import dev.muster.sharding.foundation.subscription.PollTarget;
 import dev.muster.sharding.foundation.subscription.Subscriptions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +46,14 @@ import org.jspecify.annotations.Nullable;
 /** An {@link EntityRef} that sends requests through the {@link ShardRouter} of the entity's shard. Thread safe. */
 public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget, PollTarget, OutsideTarget<E> {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
+    private static final Set<String> OWN_TYPES = Set.of(
+            "muster-cell",
+            "muster-consumer",
+            "muster-forwarder",
+            "muster-lock",
+            "muster-rate-limit",
+            "muster-schedule",
+            "muster-topic");
 
     private final EntityGateway gateway;
     private final EntityGateway.Route route;
@@ -54,11 +65,19 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     private final @Nullable EntityBehavior sender;
     /** The encoding that asks and watches send instead of their argument; see {@link #sendingLegacy}. */
     private final @Nullable EncodedValue fixedBody;
+    /** Null if requests carry the context of the thread that sends them. */
+    private final @Nullable RequestContext context;
+
     /** The local activation that received the last message, cached to save a lookup. */
     private volatile @Nullable Activation cachedActivation;
 
     private ShardedRef(
-            EntityGateway gateway, String id, @Nullable EntityBehavior sender, @Nullable EncodedValue fixedBody) {
+            EntityGateway gateway,
+            String id,
+            @Nullable EntityBehavior sender,
+            @Nullable EncodedValue fixedBody,
+            @Nullable RequestContext context) {
+        this.context = context;
         this.gateway = gateway;
         this.route = gateway.routeTo(id);
         this.id = id;
@@ -68,18 +87,36 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     /** Creates a reference for a caller that is not an entity. */
     public static <E extends Entity<E>> ShardedRef<E> forExternalCaller(EntityGateway gateway, String id) {
-        return new ShardedRef<>(gateway, id, null, null);
+        return new ShardedRef<>(gateway, id, null, null, null);
     }
 
     /** Creates a reference for use by the entity {@code sender}, which may defer its outgoing messages. */
     public static <E extends Entity<E>> ShardedRef<E> forEntitySender(
             EntityGateway gateway, String id, EntityBehavior sender) {
-        return new ShardedRef<>(gateway, id, sender, null);
+        return new ShardedRef<>(gateway, id, sender, null, null);
     }
 
     @Override
     public EntityRef<E> sendingLegacy(EncodedValue legacy) {
-        return new ShardedRef<>(gateway, id, sender, legacy);
+        return new ShardedRef<>(gateway, id, sender, legacy, context);
+    }
+
+    @Override
+    public EntityRef<E> withContext(RequestContext newContext) {
+        return new ShardedRef<>(
+                gateway, id, sender, fixedBody, Objects.requireNonNull(newContext, "the context must not be null"));
+    }
+
+    /** Locks, topics and Muster's other own entities are shared, so they do not get the context of whoever uses them. */
+    @Override
+    public RequestContext contextToSend() {
+        if (context != null) {
+            return context;
+        }
+        RequestContext current = RequestContext.current();
+        return current.isEmpty() || !OWN_TYPES.contains(gateway.typeContext().typeName())
+                ? current
+                : RequestContext.empty();
     }
 
     @Override
@@ -96,7 +133,16 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
         requireValidTimeout(timeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass());
-        return ask(request, false, timeout, 0, null, ObservedActivity.traceContextOf(activity), activity, null);
+        return ask(
+                request,
+                false,
+                timeout,
+                0,
+                null,
+                ObservedActivity.traceContextOf(activity),
+                contextToSend(),
+                activity,
+                null);
     }
 
     @Override
@@ -126,7 +172,16 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         Duration askTimeout = timeout == null ? gateway.typeContext().settings().askTimeout() : timeout;
         requireValidTimeout(askTimeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass(), parent);
-        return ask(request, isQuery, askTimeout, 0, null, ObservedActivity.traceContextOf(activity), activity, null);
+        return ask(
+                request,
+                isQuery,
+                askTimeout,
+                0,
+                null,
+                ObservedActivity.traceContextOf(activity),
+                contextToSend(),
+                activity,
+                null);
     }
 
     @Override
@@ -159,7 +214,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         EncodedValue encoded = fixedBody == null
                 ? gateway.typeContext().encodeRequest(query)
                 : gateway.typeContext().requireFits(query, fixedBody);
-        return Feeds.watch(this, encoded, query.getClass());
+        return Feeds.watch(this, encoded, query.getClass(), contextToSend());
     }
 
     /** Returns the entity's live events. Its type must be event sourced, with events of the type {@code V}. */
@@ -168,10 +223,11 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     }
 
     @Override
-    public CompletableFuture<Cbor> poll(EncodedValue query, WatchKey key, Duration timeout) {
+    public CompletableFuture<Cbor> poll(EncodedValue query, RequestContext ofWatch, WatchKey key, Duration timeout) {
         PendingAsk<Cbor> pending = gateway.asks().newAsk(gateway, id, WatchKey.class, timeout);
         if (!pending.isFinished()) {
-            RequestDelivery delivery = new RequestDelivery(gateway.typeContext().typeName(), id, query, pending, key);
+            RequestDelivery delivery =
+                    new RequestDelivery(gateway.typeContext().typeName(), id, query, pending, key).withContext(ofWatch);
             pending.setDelivery(delivery);
             route.send(delivery, null);
         }
@@ -217,7 +273,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     /** Returns a reference whose asks send a request as it is now, even if the caller changes it later. */
     ShardedRef<E> withFixedBody(Request<E, ?> request) {
         return fixedBody == null && gateway.typeContext().toLocalPayload(request) instanceof EncodedValue body
-                ? new ShardedRef<>(gateway, id, sender, body)
+                ? new ShardedRef<>(gateway, id, sender, body, context)
                 : this;
     }
 
@@ -244,15 +300,16 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             Duration forLaterAttempts,
             DeliveryKey key,
             String trace,
+            RequestContext ofCall,
             @Nullable HeldCall held,
             @Nullable Consumer<RequestDelivery> send) {
         long laterMillis = Math.min(TimeUnit.MILLISECONDS.convert(forLaterAttempts), MAX_TIMEOUT.toMillis());
         int boundedMillis = (int) Math.max(0, laterMillis);
         if (held == null || sender == null) {
-            return ask(request, false, timeout, boundedMillis, key, trace, null, send);
+            return ask(request, false, timeout, boundedMillis, key, trace, ofCall, null, send);
         }
         Consumer<RequestDelivery> sendReleased = send == null ? this::send : send;
-        CompletionStage<R> attempt = ask(request, false, timeout, boundedMillis, key, trace, null, delivery -> {
+        CompletionStage<R> attempt = ask(request, false, timeout, boundedMillis, key, trace, ofCall, null, delivery -> {
             if (!held.tryHold(delivery)) {
                 sendReleased.accept(delivery);
             }
@@ -284,6 +341,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             int laterAttemptsMillis,
             @Nullable DeliveryKey key,
             String trace,
+            RequestContext ofCall,
             @Nullable ObservedActivity activity,
             @Nullable Consumer<RequestDelivery> send) {
         if (!maySend()) {
@@ -302,7 +360,8 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
-        RequestDelivery delivery = (isQuery ? content.asQuery() : content).withReplyTo(pending);
+        RequestDelivery delivery =
+                (isQuery ? content.asQuery() : content).withContext(ofCall).withReplyTo(pending);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (send != null) {
                 send.accept(delivery);
@@ -335,7 +394,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
                         ? new ActivationTell(gateway.tellRetrier())
                         : gateway.tellRetrier();
-        RequestDelivery delivery = gateway.typeContext().toDelivery(id, request, replyTo, null, trace);
+        RequestDelivery delivery = gateway.typeContext()
+                .toDelivery(id, request, replyTo, null, trace)
+                .withContext(contextToSend());
         if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
             send(delivery);
         }

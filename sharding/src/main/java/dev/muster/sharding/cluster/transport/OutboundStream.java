@@ -511,10 +511,11 @@ public final class OutboundStream implements Runnable {
 
     /**
      * Encodes a message. If it cannot be encoded or is too large for the receiver, notifies its sender and returns
-     * null. Also returns null for an ask that is no longer waiting.
+     * null. Also returns null for an ask that is no longer waiting, and for a context that the receiver cannot read.
      */
     private @Nullable EncodedItem encodeOrReject(StreamItem item) {
-        if (item instanceof StreamItem.Request ask && ask.delivery().replyTo().isFinished()) {
+        if (item instanceof StreamItem.Request ask
+                && (ask.delivery().replyTo().isFinished() || receiver.tryReturnForContext(ask.delivery()))) {
             unsent.remove(item);
             return null;
         }

@@ -3,12 +3,14 @@ package dev.muster.sharding.cluster.transport;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -48,6 +50,9 @@ public final class StreamItemCodec {
     private static final int HAND_BACK_MARKER = 11;
     private static final int LEAVING = 12;
     private static final int AWAIT_SENDER = 13;
+    /** A prefix with a request context, which the kind of the message and its fields follow. */
+    private static final int WITH_CONTEXT = 14;
+
     private static final int MAX_KIND = 127;
     private static final int MAX_FINGERPRINT_BYTES = 1024;
     private static final int QUERY_FLAG = 1;
@@ -100,7 +105,12 @@ public final class StreamItemCodec {
      * @throws UnserializableMessage if the item is a request that cannot be encoded
      */
     static Cbor write(StreamItem item, ProtocolRegistry protocols) {
-        FrameWriter out = new FrameWriter(kindOf(item)); // The kind takes the place of the frame version.
+        RequestContext context = contextOf(item);
+        FrameWriter out = context.isEmpty() // The kind takes the place of the frame version.
+                ? new FrameWriter(kindOf(item))
+                : new FrameWriter(WITH_CONTEXT)
+                        .writeString(ContextText.encode(context))
+                        .writeVarint(kindOf(item));
         if (item instanceof StreamItem.Request request) {
             RequestDelivery delivery = request.delivery();
             out.writeVarint(request.shard())
@@ -142,6 +152,13 @@ public final class StreamItemCodec {
         return new Cbor(out.toBytes());
     }
 
+    private static RequestContext contextOf(StreamItem item) {
+        if (item instanceof StreamItem.OfEntity request) {
+            return request.delivery().context();
+        }
+        return item instanceof StreamItem.ReturnedTell tell ? tell.delivery().context() : RequestContext.empty();
+    }
+
     private static void writeHandedBack(StreamItem.HandedBack request, ProtocolRegistry protocols, FrameWriter out) {
         RequestDelivery delivery = request.delivery();
         out.writeVarint(request.shard())
@@ -157,7 +174,7 @@ public final class StreamItemCodec {
         }
     }
 
-    private static StreamItem.HandedBack readHandedBack(FrameReader in, int end) {
+    private static StreamItem.HandedBack readHandedBack(FrameReader in, int end, RequestContext context) {
         int shard = WireFields.readShard(in);
         long epoch = in.readVarint();
         String entityType = WireFields.readName(in);
@@ -172,7 +189,7 @@ public final class StreamItemCodec {
         IdempotencyKey key = keyText.isEmpty() ? null : new IdempotencyKey(keyText, 0);
         RequestDelivery delivery =
                 new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, readTrace(in, end));
-        return new StreamItem.HandedBack(shard, epoch, delivery, correlationId);
+        return new StreamItem.HandedBack(shard, epoch, delivery.withContext(context), correlationId);
     }
 
     /**
@@ -279,10 +296,12 @@ public final class StreamItemCodec {
         readItem(in.version(), in, message.size(), handler);
     }
 
-    private static void readItem(int kind, FrameReader in, int end, Handler handler) {
+    private static void readItem(int firstKind, FrameReader in, int end, Handler handler) {
+        RequestContext context = firstKind == WITH_CONTEXT ? ContextText.read(in) : RequestContext.empty();
+        int kind = firstKind == WITH_CONTEXT ? (int) in.readVarintAtMost(MAX_KIND) : firstKind;
         switch (kind) {
             case REQUEST, IDEMPOTENT_REQUEST, OUTBOX_MESSAGE, SETTLEMENT_QUERY, POLL ->
-                readRequest(in, end, kind, handler);
+                readRequest(in, end, kind, context, handler);
             case REPLY -> {
                 StreamItem.Reply reply = new StreamItem.Reply(in.readVarint(), WireFields.readReply(in));
                 in.endSection(end);
@@ -295,12 +314,12 @@ public final class StreamItemCodec {
                 handler.onFlushMarker(flushMarker);
             }
             case RETURNED_TELL -> {
-                StreamItem.ReturnedTell returnedTell = readReturnedTell(in, end);
+                StreamItem.ReturnedTell returnedTell = readReturnedTell(in, end, context);
                 in.endSection(end);
                 handler.onTellReturned(returnedTell);
             }
             case HANDED_BACK -> {
-                StreamItem.HandedBack request = readHandedBack(in, end);
+                StreamItem.HandedBack request = readHandedBack(in, end, context);
                 in.endSection(end);
                 handler.onHandedBack(request);
             }
@@ -344,7 +363,7 @@ public final class StreamItemCodec {
         return chunk;
     }
 
-    private static void readRequest(FrameReader in, int end, int kind, Handler handler) {
+    private static void readRequest(FrameReader in, int end, int kind, RequestContext context, Handler handler) {
         int shard = WireFields.readShard(in);
         long epoch = in.readVarint();
         String entityType = WireFields.readName(in);
@@ -366,7 +385,8 @@ public final class StreamItemCodec {
         }
         boolean isQuery = key == null && in.hasMoreInSection(end) && (in.readVarint() & QUERY_FLAG) != 0;
         in.endSection(end);
-        RequestDelivery delivery = new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace);
+        RequestDelivery delivery =
+                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace).withContext(context);
         handler.onRequest(
                 shard,
                 epoch,
@@ -375,13 +395,15 @@ public final class StreamItemCodec {
                 new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
     }
 
-    private static StreamItem.ReturnedTell readReturnedTell(FrameReader in, int end) {
+    private static StreamItem.ReturnedTell readReturnedTell(FrameReader in, int end, RequestContext context) {
         String entityType = WireFields.readName(in);
         String entityId = WireFields.readName(in);
         String reason = WireFields.readText(in);
         EncodedValue request = WireFields.readEncoded(in);
         return new StreamItem.ReturnedTell(
-                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, null, readTrace(in, end)), reason);
+                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, null, readTrace(in, end))
+                        .withContext(context),
+                reason);
     }
 
     private static int kindOf(StreamItem item) {

@@ -6,6 +6,7 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Timers;
 import dev.muster.sharding.Topic;
@@ -24,6 +25,7 @@ import dev.muster.sharding.spi.WaitingReplies;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
@@ -82,6 +84,16 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     @Override
     public void addRejectionHandler(Class<?> type, BiFunction<Object, RequestRejected, Effect<?>> handler) {
         behavior.handlers().addRejectionHandler(type, handler);
+    }
+
+    @Override
+    public void setRequestCheck(BiConsumer<Object, RequestContext> check) {
+        behavior.handlers().setRequestCheck(check);
+    }
+
+    @Override
+    public void addStoredContextKeys(List<String> keys) {
+        behavior.handlers().addStoredContextKeys(keys);
     }
 
     @Override
@@ -201,15 +213,18 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     public void attachMessage(Object write, EntityRef<?> to, Object message) {
         OutboxTarget receiver = OutboxTarget.of(to);
         behavior.handlers().requireUnambiguousHandlers(message);
-        attach(write, new OutgoingMessage(0, receiver.entityName(), receiver.encodeRequest(message), ""));
+        attach(
+                write,
+                new OutgoingMessage(0, receiver.entityName(), receiver.encodeRequest(message), "")
+                        .withContext(receiver.contextToSend()));
     }
 
     @Override
     public void attachReminder(Object write, String name, long dueMillis, EntityRef<?> self, Object request) {
-        attach(
-                write,
-                new Reminder(
-                        requireValidName(name), dueMillis, OutboxTarget.of(self).encodeRequest(request), ""));
+        Reminder reminder = new Reminder(
+                requireValidName(name), dueMillis, OutboxTarget.of(self).encodeRequest(request), "");
+        // A process stores its context only once.
+        attach(write, write instanceof ProcessState ? reminder : reminder.withContext(RequestContext.current()));
     }
 
     @Override

@@ -4,7 +4,9 @@ import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
@@ -17,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -307,6 +310,28 @@ public final class EntityBehavior {
         return pendingPipes > 0;
     }
 
+    /** Runs the entity's check of a request. Returns null if the request passes, and otherwise its rejection or failure. */
+    public @Nullable BehaviorOutput checkRequest(Object request, RequestContext context) {
+        BiConsumer<Object, RequestContext> check = handlers.requestCheck();
+        if (check == null) {
+            return null;
+        }
+        List<BehaviorOutput> outputs = runUserCode(() -> {
+            check.accept(request, context);
+            if (sideEffects.drainOutputs() != null) {
+                throw new IllegalStateException(
+                        "checkRequests(...) must not send a message, or start a timer or a pipe");
+            }
+            return List.of();
+        });
+        if (outputs.isEmpty()) {
+            return null;
+        }
+        return ((BehaviorOutput.Fail) outputs.get(0)).cause() instanceof RequestRejected rejected
+                ? new BehaviorOutput.Reject(rejected.code().orElse(null), String.valueOf(rejected.getMessage()))
+                : outputs.get(0);
+    }
+
     /** Runs the handler of a request that has no idempotency key, and returns its outputs. */
     public List<BehaviorOutput> receive(Object request) {
         return commitIfEmpty(receiveWithoutCommit(request));
@@ -495,8 +520,8 @@ public final class EntityBehavior {
     }
 
     /** Rejects the current request without running its handler, and stores the rejection as its reply. */
-    public List<BehaviorOutput> rejectIdempotent(String reason) {
-        return runUserCode(() -> interpretIdempotent(new Effect.Reject<>(reason)));
+    public List<BehaviorOutput> rejectIdempotent(BehaviorOutput.Reject rejection) {
+        return runUserCode(() -> storeBefore(rejection));
     }
 
     /**

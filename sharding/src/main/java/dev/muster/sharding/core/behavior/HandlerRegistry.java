@@ -1,17 +1,20 @@
 package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -33,7 +36,12 @@ public final class HandlerRegistry {
     /** Null after construction, because stored data is decoded with the upcasts of another instance. */
     private @Nullable EventConversions conversions;
 
+    /** Null unless the entity checks requests or stores their contexts. */
+    private @Nullable ContextRules contextRules;
+
     private boolean isConstructed;
+
+    private record ContextRules(@Nullable BiConsumer<Object, RequestContext> check, List<String> storedKeys) {}
 
     private static final class ResponseHandlers {
         private final Map<Class<?>, BiFunction<Object, @Nullable Object, Effect<?>>> replies = new HashMap<>();
@@ -141,6 +149,29 @@ public final class HandlerRegistry {
                     typeName + " has no handler for " + request.getClass().getSimpleName());
         }
         return ((Function<Object, Effect<?>>) typesAndHandlers[index + 1]).apply(request);
+    }
+
+    void setRequestCheck(BiConsumer<Object, RequestContext> check) {
+        requireInConstructor("checkRequests(...)");
+        if (requestCheck() != null) {
+            throw new IllegalStateException(typeName + " has two checkRequests(...); combine them in one");
+        }
+        contextRules = new ContextRules(check, storedContextKeys());
+    }
+
+    public @Nullable BiConsumer<Object, RequestContext> requestCheck() {
+        return contextRules == null ? null : contextRules.check();
+    }
+
+    void addStoredContextKeys(List<String> keys) {
+        requireInConstructor("storeContextWithEvents(...)");
+        List<String> all = new ArrayList<>(storedContextKeys());
+        keys.forEach(key -> all.add(RequestContext.requireValidKey(key)));
+        contextRules = new ContextRules(requestCheck(), all);
+    }
+
+    public List<String> storedContextKeys() {
+        return contextRules == null ? List.of() : contextRules.storedKeys();
     }
 
     /** Registers the handler for replies to outbox messages of the given class or its subtypes. */

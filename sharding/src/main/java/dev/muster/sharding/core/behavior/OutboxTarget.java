@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
@@ -26,6 +27,11 @@ public interface OutboxTarget {
 
     /** Returns the type and ID of the receiver. */
     EntityName entityName();
+
+    /** Returns the context of a message that the calling thread sends now. */
+    default RequestContext contextToSend() {
+        return RequestContext.current();
+    }
 
     /**
      * Encodes a request to this entity for storage in the sender's outbox.

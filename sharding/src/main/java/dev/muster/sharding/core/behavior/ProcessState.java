@@ -4,6 +4,8 @@ import dev.muster.sharding.foundation.codec.ProcessType;
 
 /** The facts about the state of a {@linkplain ProcessType process} that storage and the wake-up schedule use. */
 public interface ProcessState {
+    boolean isStarted();
+
     boolean isFinished();
 
     /** Returns whether a call is in progress, which a recovered process has to repeat. */

@@ -27,7 +27,8 @@ public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) 
         WireFields.write(message.message(), out);
         WireFields.write(answer, out);
         EncodedValue request = new EncodedValue("", new Cbor(out.toBytes()));
-        return new Reminder("muster-reply-" + message.number(), dueMillis, request, "", message.trace());
+        return new Reminder(
+                "muster-reply-" + message.number(), dueMillis, request, "", message.trace(), message.context());
     }
 
     /** Decodes the reply that is stored in a reminder, or returns null if it is an ordinary reminder. */
@@ -39,7 +40,12 @@ public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) 
         long number = in.readVarint();
         String tag = WireFields.readName(in);
         OutgoingMessage message = new OutgoingMessage(
-                number, WireFields.readEntityName(in), WireFields.readEncoded(in), tag, reminder.trace());
+                number,
+                WireFields.readEntityName(in),
+                WireFields.readEncoded(in),
+                tag,
+                reminder.trace(),
+                reminder.context());
         return new DeferredOutboxReply(message, WireFields.readReply(in));
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.delivery;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.observation.TraceContext;
@@ -17,6 +18,19 @@ public sealed interface DeliveryEntry {
         return this;
     }
 
+    /** Returns the context that is stored with this entry. */
+    default RequestContext context() {
+        return RequestContext.empty();
+    }
+
+    /** Returns a copy with a request context if this kind of entry has one, and otherwise this entry. */
+    default DeliveryEntry withContext(RequestContext newContext) {
+        return this;
+    }
+
+    /** The context of the request that started a process, in which all its steps run. */
+    record ProcessContext(RequestContext context) implements DeliveryEntry {}
+
     /**
      * Identifies the entity's current generation, which lasts until it is erased. Receivers deduplicate messages per
      * generation.
@@ -33,16 +47,22 @@ public sealed interface DeliveryEntry {
      * @param tag a label by which the sending entity recognizes the message; may be empty
      * @param trace the message's {@link TraceContext}
      */
-    record OutgoingMessage(long number, EntityName to, EncodedValue message, String tag, String trace)
+    record OutgoingMessage(
+            long number, EntityName to, EncodedValue message, String tag, String trace, RequestContext context)
             implements DeliveryEntry {
-        /** Creates a message that is not part of a trace. */
+        /** Creates a message without a trace or a request context. */
         public OutgoingMessage(long number, EntityName to, EncodedValue message, String tag) {
-            this(number, to, message, tag, TraceContext.NONE);
+            this(number, to, message, tag, TraceContext.NONE, RequestContext.empty());
         }
 
         @Override
         public OutgoingMessage withTraceContext(String traceContext) {
-            return new OutgoingMessage(number, to, message, tag, traceContext);
+            return new OutgoingMessage(number, to, message, tag, traceContext, context);
+        }
+
+        @Override
+        public OutgoingMessage withContext(RequestContext newContext) {
+            return new OutgoingMessage(number, to, message, tag, trace, newContext);
         }
     }
 
@@ -96,16 +116,22 @@ public sealed interface DeliveryEntry {
      * @param recurrence the stored form of a {@link Recurrence}, or empty if the reminder fires only once
      * @param trace the reminder's {@link TraceContext}
      */
-    record Reminder(String name, long dueMillis, EncodedValue request, String recurrence, String trace)
+    record Reminder(
+            String name, long dueMillis, EncodedValue request, String recurrence, String trace, RequestContext context)
             implements DeliveryEntry {
-        /** Creates a reminder that is not part of a trace. */
+        /** Creates a reminder without a trace or a request context. */
         public Reminder(String name, long dueMillis, EncodedValue request, String recurrence) {
-            this(name, dueMillis, request, recurrence, TraceContext.NONE);
+            this(name, dueMillis, request, recurrence, TraceContext.NONE, RequestContext.empty());
         }
 
         @Override
         public Reminder withTraceContext(String traceContext) {
-            return new Reminder(name, dueMillis, request, recurrence, traceContext);
+            return new Reminder(name, dueMillis, request, recurrence, traceContext, context);
+        }
+
+        @Override
+        public Reminder withContext(RequestContext newContext) {
+            return new Reminder(name, dueMillis, request, recurrence, trace, newContext);
         }
     }
 

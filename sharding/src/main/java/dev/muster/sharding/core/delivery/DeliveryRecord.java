@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.delivery;
 
+import dev.muster.sharding.foundation.request.ContextText;
 import java.util.List;
 
 /**
@@ -30,7 +31,7 @@ public record DeliveryRecord(long evictedBeforeMillis, List<StoredReply> replies
             bytes += reply.estimatedBytes();
         }
         for (DeliveryEntry entry : entries) {
-            bytes += ENTRY_OVERHEAD_BYTES + payloadBytesOf(entry);
+            bytes += ENTRY_OVERHEAD_BYTES + payloadBytesOf(entry) + ContextText.estimateBytes(entry.context());
         }
         return bytes;
     }

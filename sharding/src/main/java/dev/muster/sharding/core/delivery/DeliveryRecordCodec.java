@@ -3,6 +3,7 @@ package dev.muster.sharding.core.delivery;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Generation;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
@@ -12,12 +13,15 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
 import dev.muster.sharding.core.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.WireFields;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -25,6 +29,10 @@ import java.util.List;
 /**
  * Encodes and decodes a {@link DeliveryRecord}. There are two formats. The older one contains only stored replies, and
  * members that do not support entries can read it. The newer one appends the entries.
+ *
+ * <p>A request context is an entry of its own, in front of the one to which it belongs. It has the form of a traced
+ * removal of the reminder with the empty name, which no application can have, so earlier releases skip it. A
+ * {@link DeliveryEntry.ProcessContext} is the same removal without a trace.
  */
 public final class DeliveryRecordCodec {
     /** A {@link DeliveryEntry.MessageErases} is stored as the removal of a reminder, which earlier releases ignore. */
@@ -128,18 +136,42 @@ public final class DeliveryRecordCodec {
 
     public static void writeWithEntries(DeliveryRecord deliveryRecord, FrameWriter out) {
         writeRepliesOnly(deliveryRecord, out);
-        out.writeVarint(deliveryRecord.entries().size());
+        out.writeVarint(deliveryRecord.entries().size()
+                + deliveryRecord.entries().stream()
+                        .filter(entry -> !entry.context().isEmpty())
+                        .count());
         deliveryRecord.entries().forEach(entry -> writeEntry(entry, out));
     }
 
     public static DeliveryRecord readWithEntries(FrameReader in) {
         DeliveryRecord repliesOnly = readRepliesOnly(in);
-        List<DeliveryEntry> entries =
-                WireFields.readList(in, MAX_ITEMS, MIN_ENTRY_BYTES, DeliveryRecordCodec::readEntry);
+        List<DeliveryEntry> entries = new ArrayList<>();
+        RequestContext context = RequestContext.empty();
+        for (int left = in.readCount(MAX_ITEMS, MIN_ENTRY_BYTES); left > 0; left--) {
+            int kind = (int) in.readVarintAtMost(TRACED);
+            String trace = kind == TRACED ? WireFields.readTrace(in) : TraceContext.NONE;
+            DeliveryEntry entry =
+                    readEntryOfKind(kind == TRACED ? (int) in.readVarintAtMost(REMINDER_REMOVED) : kind, in);
+            boolean isNameless =
+                    entry instanceof ReminderRemoved removal && removal.name().isEmpty();
+            if (isNameless && kind == TRACED) {
+                context = ContextText.decode(trace);
+                continue;
+            }
+            if (!context.isEmpty()) {
+                entry = isNameless ? new DeliveryEntry.ProcessContext(context) : entry.withContext(context);
+                context = RequestContext.empty();
+            }
+            entries.add(kind == TRACED ? entry.withTraceContext(trace) : entry);
+        }
         return new DeliveryRecord(repliesOnly.evictedBeforeMillis(), repliesOnly.replies(), entries);
     }
 
     private static void writeEntry(DeliveryEntry entry, FrameWriter out) {
+        if (!entry.context().isEmpty()) {
+            writeTrace(ContextText.encode(entry.context()), out);
+            writeEntry(new ReminderRemoved(""), out);
+        }
         if (entry instanceof Generation generation) {
             out.writeVarint(GENERATION).writeFixed64(generation.id()).writeVarint(generation.lastMessageNumber());
         } else if (entry instanceof OutgoingMessage message) {
@@ -169,6 +201,8 @@ public final class DeliveryRecordCodec {
             out.writeVarint(REMINDER_REMOVED).writeString(removal.name());
         } else if (entry instanceof DeliveryEntry.MessageErases erasing) {
             writeEntry(new ReminderRemoved(ERASING_PREFIX + erasing.number()), out);
+        } else if (entry instanceof DeliveryEntry.ProcessContext) {
+            writeEntry(new ReminderRemoved(""), out);
         } else {
             throw new AssertionError("unhandled " + entry);
         }
@@ -178,15 +212,6 @@ public final class DeliveryRecordCodec {
         if (!trace.isEmpty()) {
             out.writeVarint(TRACED).writeString(trace);
         }
-    }
-
-    private static DeliveryEntry readEntry(FrameReader in) {
-        int kind = (int) in.readVarintAtMost(TRACED);
-        if (kind != TRACED) {
-            return readEntryOfKind(kind, in);
-        }
-        String trace = WireFields.readTrace(in);
-        return readEntryOfKind((int) in.readVarintAtMost(REMINDER_REMOVED), in).withTraceContext(trace);
     }
 
     private static DeliveryEntry readEntryOfKind(int kind, FrameReader in) {

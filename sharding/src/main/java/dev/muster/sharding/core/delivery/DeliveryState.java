@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.delivery;
 
 import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Generation;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
@@ -40,6 +41,7 @@ public final class DeliveryState {
     private @Nullable Outbox outbox;
     private @Nullable Inbox inbox;
     private @Nullable Reminders reminders;
+    private RequestContext processContext = RequestContext.empty();
 
     /**
      * Creates an empty state.
@@ -72,6 +74,7 @@ public final class DeliveryState {
         if (hasTombstone(deliveryRecord.entries())) {
             replies = null;
             reminders = null;
+            processContext = RequestContext.empty();
             if (inbox != null) {
                 inbox.stopDraining();
             }
@@ -101,6 +104,8 @@ public final class DeliveryState {
         } else if (entry instanceof Reminder || entry instanceof ReminderRemoved) {
             reminders = reminders == null ? new Reminders() : reminders;
             reminders.apply(entry);
+        } else if (entry instanceof DeliveryEntry.ProcessContext) {
+            processContext = entry.context();
         } else {
             throw new AssertionError("unhandled " + entry);
         }
@@ -148,6 +153,11 @@ public final class DeliveryState {
                 : "its inbox has messages from " + inbox.senderCount() + " senders that may still resend them";
     }
 
+    /** Returns the context in which a process was started. */
+    public RequestContext processContext() {
+        return processContext;
+    }
+
     /** Returns the outbox, or null if the entity has never sent a message. */
     public @Nullable Outbox outbox() {
         return outbox;
@@ -185,7 +195,12 @@ public final class DeliveryState {
                 }
                 lastNumber = Math.max(lastNumber + 1, nowMicros);
                 entries.add(new OutgoingMessage(
-                        lastNumber, message.to(), message.message(), message.tag(), message.trace()));
+                        lastNumber,
+                        message.to(),
+                        message.message(),
+                        message.tag(),
+                        message.trace(),
+                        message.context()));
             } else {
                 entries.add(entry);
             }
@@ -242,6 +257,9 @@ public final class DeliveryState {
         }
         if (reminders != null) {
             entries.addAll(reminders.all());
+        }
+        if (!processContext.isEmpty()) {
+            entries.add(new DeliveryEntry.ProcessContext(processContext));
         }
         return replies == null
                 ? new DeliveryRecord(0, List.of(), entries)

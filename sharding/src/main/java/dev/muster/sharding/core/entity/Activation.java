@@ -425,7 +425,10 @@ public final class Activation extends EntityMailbox {
     }
 
     private void onHandlerFailed(EntityFailure failure) {
-        LOG.warn("{}", failure.getMessage(), failure.getCause());
+        runInContext(failure.context(), () -> {
+            LOG.warn("{}", failure.getMessage(), failure.getCause());
+            return failure;
+        });
         perform(lifecycle().onHandlerFailed(failure.isStoredWork()));
     }
 
@@ -606,6 +609,11 @@ public final class Activation extends EntityMailbox {
             throw new AssertionError(label() + " is " + lifecycle().phase() + " without an instance");
         }
         return instance;
+    }
+
+    @Override
+    boolean checksRequests() {
+        return instance != null && instance.behavior().handlers().requestCheck() != null;
     }
 
     @Override

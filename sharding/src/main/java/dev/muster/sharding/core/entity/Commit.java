@@ -153,7 +153,7 @@ final class Commit {
             addWrite(turn, write);
             instance.storage().dropBackup();
             applyDeliveryChanges();
-            result = turn.observation().runInScope(instance.behavior()::acceptWrite);
+            result = turn.runInScope(instance.behavior()::acceptWrite);
         }
         if (result.reply() instanceof BehaviorOutput.Reply reply
                 && !turn.replyTo().isOneWay()
@@ -165,7 +165,7 @@ final class Commit {
         KeyedRequestId id = turn.keyedId();
         if (id != null) {
             keySources.add(id.source());
-            Objects.requireNonNull(tracker).clearCurrentInput();
+            instance.getOrCreateTracker().clearCurrentInput();
         }
         // The next handler must follow an action, which may use the entity's fields, and the restart after a failure.
         boolean mustBeLast = result.reply() instanceof BehaviorOutput.Fail
@@ -266,8 +266,8 @@ final class Commit {
             Turn turn = member.turn();
             AcceptedWrite result = member.result();
             turn.onStored(isErasure());
-            turn.setOutputs(turn.observation()
-                    .runInScope(() -> behavior.completeWrite(result == null ? behavior.acceptWrite() : result)));
+            turn.setOutputs(
+                    turn.runInScope(() -> behavior.completeWrite(result == null ? behavior.acceptWrite() : result)));
             release.accept(turn);
         }
     }

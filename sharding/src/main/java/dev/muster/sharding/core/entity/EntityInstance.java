@@ -1,11 +1,14 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.FeatureSource;
 import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.behavior.ProcessState;
+import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.storage.EntityStorage;
@@ -102,6 +105,24 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     @Override
     public void clearDeliveryState() {
         tracker = null;
+    }
+
+    /** Returns the context in which an input is handled. A process keeps that of its start. */
+    public RequestContext contextFor(RequestContext ofInput) {
+        if (typeContext().protocol().process() == null
+                || !(behavior.state() instanceof ProcessState process && process.isStarted())) {
+            return ofInput;
+        }
+        DeliveryState stored = tracker == null ? null : tracker.state();
+        return stored == null ? RequestContext.empty() : stored.processContext();
+    }
+
+    /** Runs the entity's check of a request. Returns null if the request passes, and otherwise its rejection or failure. */
+    public @Nullable BehaviorOutput checkRequest(Object request, RequestContext context) {
+        return behavior.handlers().requestCheck() == null
+                ? null
+                : mailbox.<@Nullable BehaviorOutput>runInContext(
+                        context, () -> behavior.checkRequest(request, context));
     }
 
     /** Returns the entity's entry in the wake-up schedule. Must not be called during the recovery. */

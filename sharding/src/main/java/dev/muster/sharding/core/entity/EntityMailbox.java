@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.ParkedRequest;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
 
@@ -221,13 +223,21 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
     public final RecentOutcomes.Entry shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
-        RecentOutcomes.Entry outcome = shard.recentOutcomes().add(delivery, requestType, reply);
+        RecentOutcomes.Entry outcome = shard.recentOutcomes().add(delivery, requestType, reply, checksRequests());
         tell(outcome);
         InputQueue queue = queueIfPresent();
         if (queue != null) {
             queue.stash().removeIf(shard.recentOutcomes()::tryAnswer);
         }
         return outcome;
+    }
+
+    /** Returns whether the current instance has registered a check of its requests. */
+    abstract boolean checksRequests();
+
+    /** Runs code with a request context. Outside such a call, the entity's thread has none. Thread safe. */
+    public final <T extends @Nullable Object> T runInContext(RequestContext context, Supplier<T> code) {
+        return context.isEmpty() ? code.get() : entities().observer().runInContext(context, code);
     }
 
     final @Nullable FailedMessages failedMessagesIfPresent() {

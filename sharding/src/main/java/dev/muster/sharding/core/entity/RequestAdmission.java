@@ -1,7 +1,10 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.KeyedRequests;
@@ -10,7 +13,9 @@ import dev.muster.sharding.core.keyed.UnstoredReplies;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -18,12 +23,15 @@ import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
- * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, and answers
- * copies by the rules of {@link KeyedRequests}. There is one for each shard; thread safe.
+ * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, runs the
+ * entity's own check, and answers copies by the rules of {@link KeyedRequests}. There is one for each shard; thread safe.
  */
 public final class RequestAdmission {
+    private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
+
     private final EntityTypeContext typeContext;
     private final ShardingStats counters;
     private final RequestRejector rejector;
@@ -62,6 +70,10 @@ public final class RequestAdmission {
             instance.storeDeliveryProgress(); // The receiver may be waiting to be erased, and will ask again.
             return;
         }
+        if (!delivery.context().isEmpty() && !typeContext.features().supportsRequestContexts()) {
+            RequestRejector.rejectUntilRolloutEnds(delivery, new ReleaseMismatchException(ClusterFeatures.NO_CONTEXTS));
+            return;
+        }
         String overloadReason = instance.behavior().overloadReason();
         if (overloadReason != null && delivery.key() == null) {
             rejectOverloaded(delivery, overloadReason);
@@ -76,12 +88,69 @@ public final class RequestAdmission {
         }
         if (delivery.key() instanceof WatchKey key) {
             instance.submit(new Poll(delivery, key, request));
-        } else if (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason)) {
-            Class<?> requestType = delivery.request() instanceof EncodedValue encoded
-                    ? typeContext.protocol().requestClass(encoded)
-                    : request.getClass();
-            new RequestTurn(instance, delivery, requestType).handle(request);
+        } else if (delivery.isFromCaller()) { // The check comes first, so that a refused caller gets no stored reply.
+            if (passesCheck(delivery, request, instance)
+                    && (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason))) {
+                newTurn(delivery, request, instance).handle(request);
+            }
+        } else if (admitKeyed(delivery, request, instance, overloadReason)
+                && (hasTakenEffect(delivery, instance) || passesCheck(delivery, request, instance))) {
+            newTurn(delivery, request, instance).handle(request);
         }
+    }
+
+    private RequestTurn newTurn(RequestDelivery delivery, Object request, EntityInstance instance) {
+        Class<?> requestType = delivery.request() instanceof EncodedValue encoded
+                ? typeContext.protocol().requestClass(encoded)
+                : request.getClass();
+        return new RequestTurn(instance, delivery, requestType);
+    }
+
+    /** Runs the entity's own check, and answers a request that does not pass it. */
+    private boolean passesCheck(RequestDelivery delivery, Object request, EntityInstance instance) {
+        BehaviorOutput refusal = instance.checkRequest(request, delivery.context());
+        if (refusal instanceof BehaviorOutput.Fail fail) {
+            counters.failures.increment();
+            LOG.warn(
+                    "{} failed to check the request [{}]",
+                    delivery.label(),
+                    WireNames.displayName(request.getClass()),
+                    fail.cause());
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.ENTITY_FAILED,
+                            delivery.label() + " failed in checkRequests(...): "
+                                    + RequestRejector.describeFailure(fail.cause()));
+        } else if (refusal instanceof BehaviorOutput.Reject rejection && mayHaveRun(delivery, instance)) {
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.FORGOTTEN,
+                            delivery.label()
+                                    + " has refused this request, but an earlier one with its idempotency key may have run: "
+                                    + rejection.reason());
+        } else if (refusal instanceof BehaviorOutput.Reject rejection) {
+            newTurn(delivery, request, instance).reject(request, rejection);
+        }
+        return refusal == null;
+    }
+
+    /** A rejection would tell the caller that its request has had no effect. */
+    private static boolean mayHaveRun(RequestDelivery delivery, EntityInstance instance) {
+        if (!(delivery.key() instanceof IdempotencyKey key)) {
+            return false;
+        }
+        KeyedRequestId id = Objects.requireNonNull(KeyedRequestId.of(delivery));
+        DeliveryState stored = instance.getOrCreateTracker().state();
+        return (stored != null && (stored.findStoredReply(key) != null || stored.mayHaveEvictedReply(key)))
+                || instance.mailbox().findParked(id) != null
+                || instance.mailbox().shard().unstoredReplies().find(id) != null
+                || instance.mailbox().shard().recentOutcomes().hasOutcomeFor(delivery);
+    }
+
+    /** Returns whether a message has been accepted before, and comes again only because it has no reply yet. */
+    private static boolean hasTakenEffect(RequestDelivery delivery, EntityInstance instance) {
+        return delivery.key() instanceof OutboxMessageKey key
+                && instance.getOrCreateTracker().isDeferredMessage(key);
     }
 
     private boolean admitKeyed(

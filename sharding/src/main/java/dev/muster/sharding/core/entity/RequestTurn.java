@@ -34,6 +34,7 @@ public final class RequestTurn extends Turn {
         super(instance, delivery);
         this.delivery = delivery;
         this.requestType = requestType;
+        enterContext(delivery.context());
     }
 
     public RequestDelivery delivery() {
@@ -106,14 +107,24 @@ public final class RequestTurn extends Turn {
         ObservedActivity activity =
                 mailbox.entities().observer().startHandling(mailbox.entityId(), request.getClass(), delivery.trace());
         if (activity == null) {
-            perform(receive(request));
+            perform(context().isEmpty() ? receive(request) : runInContext(() -> receive(request)));
             return;
         }
         if (delivery.request() instanceof EncodedValue encoded) {
             activity.setSizeBytes(encoded.cbor().size());
         }
         observe(activity);
-        perform(observation().runInScope(() -> receive(request)));
+        perform(runInScope(() -> receive(request)));
+    }
+
+    /** Rejects the request without its handler. A message stores that, or a late copy of it could still be accepted. */
+    void reject(Object request, BehaviorOutput.Reject rejection) {
+        if (delivery.isFromCaller()) {
+            perform(List.of(rejection));
+        } else {
+            instance().getOrCreateTracker().beginRequest(delivery.key(), request.getClass());
+            perform(instance().behavior().rejectIdempotent(rejection));
+        }
     }
 
     private List<BehaviorOutput> receive(Object request) {
@@ -211,8 +222,10 @@ public final class RequestTurn extends Turn {
                         && instance().getOrCreateTracker().isInErasureCycle()
                 ? instance()
                         .behavior()
-                        .rejectIdempotent(instance().mailbox().label()
-                                + " cannot be erased, because its own stored messages are waiting for this erasure")
+                        .rejectIdempotent(
+                                new BehaviorOutput.Reject(
+                                        instance().mailbox().label()
+                                                + " cannot be erased, because its own stored messages are waiting for this erasure"))
                 : null;
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
@@ -14,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One input of an entity, from its handler until its reply. It holds what belongs to that input alone: its span, the
- * handler's outputs and their encoded write. A subclass decides what happens to its kind of input when the turn fails
+ * One input of an entity, from its handler until its reply. It holds what belongs to that input alone: its span and
+ * context, the handler's outputs and their encoded write. A subclass decides what happens to its kind of input when the turn fails
  * or has to wait. Not thread safe.
  */
 public class Turn {
@@ -27,6 +28,7 @@ public class Turn {
     private final EntityInstance instance;
     private final @Nullable Object input;
     private ActiveObservation observation = ActiveObservation.NONE;
+    private RequestContext context = RequestContext.empty();
     private List<BehaviorOutput> outputs = List.of();
     private EntityStorage.@Nullable EncodedWrite write;
     private @Nullable Throwable encodingFailure;
@@ -70,11 +72,31 @@ public class Turn {
         return outputs.isEmpty() ? null : outputs.get(outputs.size() - 1);
     }
 
+    /** Returns the context of the turn's user code, and of the work that it starts. */
+    public final RequestContext context() {
+        return context;
+    }
+
+    /** Adopts the context of the input, unless the entity is a process that has its own. */
+    final void enterContext(RequestContext ofInput) {
+        context = instance.contextFor(ofInput);
+    }
+
+    /** Runs user code in the turn's context and span. */
+    final <T> T runInScope(Supplier<T> userCode) {
+        return runInContext(() -> observation.runInScope(userCode));
+    }
+
+    final <T extends @Nullable Object> T runInContext(Supplier<T> userCode) {
+        return instance.mailbox().runInContext(context, userCode);
+    }
+
     /** Runs a handler inside a new timer and span, which stay open until the turn has ended. */
-    public final <T> T runHandler(Class<?> request, String trace, Supplier<T> userCode) {
+    public final <T> T runHandler(Class<?> request, String trace, RequestContext ofInput, Supplier<T> userCode) {
+        enterContext(ofInput);
         EntityMailbox mailbox = instance.mailbox();
         observe(mailbox.entities().observer().startHandling(mailbox.entityId(), request, trace));
-        return observation.runInScope(userCode);
+        return runInScope(userCode);
     }
 
     /**
@@ -190,7 +212,7 @@ public class Turn {
         if (!isEncoded()) {
             whenStored = null;
             try {
-                write = WriteEncoder.encode(this);
+                write = context.isEmpty() ? WriteEncoder.encode(this) : runInContext(() -> WriteEncoder.encode(this));
             } catch (Throwable thrown) { // Encoding runs user code.
                 encodingFailure = thrown;
             }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
@@ -58,7 +59,8 @@ final class TurnRunner {
     /** Performs the outputs of {@code onActivate} or {@code onPassivate}, and returns what it has thrown, or null. */
     @Nullable
     Throwable runCallback(Turn turn, Supplier<List<BehaviorOutput>> callback) {
-        turn.setOutputs(turn.observation().runInScope(callback));
+        turn.enterContext(RequestContext.empty());
+        turn.setOutputs(turn.runInScope(callback));
         turn.outputs().forEach(output -> perform(turn, output));
         turn.endObservation(Result.SUCCESS, null);
         return failure == null ? null : failure.getCause();
@@ -145,7 +147,7 @@ final class TurnRunner {
         if (failure != null) { // Only the last failure is logged by the restart.
             LOG.warn("{} failed", mailbox.label(), failure.getCause());
         }
-        failure = new EntityFailure(mailbox, cause, turn.isStoredWork());
+        failure = new EntityFailure(mailbox, cause, turn.isStoredWork(), turn.context());
         mailbox.entities().counters().failures.increment();
         boolean wasOpen = end(turn, Result.FAILED, cause);
         instance.behavior().environment().onEntityFailed(cause, wasOpen ? turn.replyTo() : ReplyTo.IGNORE);
@@ -254,7 +256,7 @@ final class TurnRunner {
         if (tail != null) {
             requireLease(tail);
             if (tail.isEmptyWrite()) {
-                tail.setOutputs(instance.behavior().onWriteCommitted());
+                tail.setOutputs(tail.runInContext(instance.behavior()::onWriteCommitted));
             }
             perform(tail);
         }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
@@ -34,7 +35,10 @@ final class WriteEncoder {
         }
         if (effect instanceof BehaviorOutput.Persist persist) {
             List<Object> toApply = typeContext.protocol().detachFromState(persist.events());
-            return storage.persist(persist.events(), () -> prepareDeliveryChanges(turn, toApply));
+            RequestContext stored = turn.context().isEmpty()
+                    ? turn.context()
+                    : turn.context().only(instance.behavior().handlers().storedContextKeys());
+            return storage.persist(persist.events(), stored, () -> prepareDeliveryChanges(turn, toApply));
         }
         if (effect instanceof BehaviorOutput.Save save) {
             ReleaseGate.checkState(typeContext, save.state());
@@ -43,7 +47,7 @@ final class WriteEncoder {
         if (effect instanceof BehaviorOutput.StoreDeliveryState) {
             return typeContext.protocol().isDurable()
                     ? storage.save(instance.behavior().state(), () -> prepareFullDeliveryState(turn))
-                    : storage.persist(List.of(), () -> prepareDeliveryChanges(turn, List.of()));
+                    : storage.persist(List.of(), RequestContext.empty(), () -> prepareDeliveryChanges(turn, List.of()));
         }
         DeliveryTracker tracker = instance.trackerIfPresent();
         if (effect instanceof BehaviorOutput.Erase
@@ -95,7 +99,10 @@ final class WriteEncoder {
     private static void applyEvents(Turn turn, List<Object> events) {
         if (!events.isEmpty()) {
             turn.observation().runInScope(() -> {
-                Throwable failure = turn.instance().behavior().applyPendingEvents(events);
+                EntityBehavior behavior = turn.instance().behavior();
+                Throwable failure = turn.context().isEmpty() // A replay has no context either.
+                        ? behavior.applyPendingEvents(events)
+                        : RequestContext.empty().<@Nullable Throwable>call(() -> behavior.applyPendingEvents(events));
                 if (failure != null) {
                     throw new DeliveryTracker.WriteAbortedException(failure);
                 }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.keyed;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -42,6 +43,10 @@ public final class RecentOutcomes {
     public static final class Entry {
         private final KeyedRequests.Original original;
         private final EncodedReply reply;
+
+        /** The context that has passed the entity's check, or null if it has none. Another context has not. */
+        private final @Nullable RequestContext checkedContext;
+
         private volatile boolean hasReachedSender;
         private boolean isQueuePassed;
         private boolean isFinal;
@@ -50,7 +55,8 @@ public final class RecentOutcomes {
         /** The latest copy that has arrived after the outcome, until its turn comes. */
         private final AtomicReference<@Nullable RequestDelivery> queuedCopy = new AtomicReference<>();
 
-        private Entry(KeyedRequests.Original original, EncodedReply reply) {
+        private Entry(KeyedRequests.Original original, EncodedReply reply, @Nullable RequestContext checkedContext) {
+            this.checkedContext = checkedContext;
             this.original = original;
             this.reply = reply;
         }
@@ -74,8 +80,9 @@ public final class RecentOutcomes {
     }
 
     /** Records the outcome that a request is about to get. The activation must put the result into its mailbox. */
-    public Entry add(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
-        Entry entry = new Entry(KeyedRequests.Original.of(delivery, requestType), reply);
+    public Entry add(RequestDelivery delivery, Class<?> requestType, EncodedReply reply, boolean isChecked) {
+        Entry entry = new Entry(
+                KeyedRequests.Original.of(delivery, requestType), reply, isChecked ? delivery.context() : null);
         entry.hasReachedSender = isAwaited(delivery);
         entries.put(entry.original.id(), entry);
         return entry;
@@ -105,7 +112,8 @@ public final class RecentOutcomes {
         if (entry == null) {
             return false;
         }
-        boolean isCopy = table.getsOutcomeOf(entry.original, entry.isQueuePassed, delivery);
+        boolean isCopy = table.getsOutcomeOf(entry.original, entry.isQueuePassed, delivery)
+                && (entry.checkedContext == null || entry.checkedContext.equals(delivery.context()));
         if (isCopy) {
             entry.isResent = true; // Before the next line, so that the removal timer sees at least one of the two.
         }

@@ -102,7 +102,8 @@ final class ReminderSchedule {
         DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(due);
         if (deferred == null) {
             Object request = typeContext.protocol().decodeRequest(due.request());
-            return turn.runHandler(request.getClass(), due.trace(), () -> behavior.receiveWithoutCaller(request));
+            return turn.runHandler(
+                    request.getClass(), due.trace(), due.context(), () -> behavior.receiveWithoutCaller(request));
         }
         OutgoingMessage message = deferred.message();
         EncodedReply answer = deferred.answer();
@@ -110,6 +111,7 @@ final class ReminderSchedule {
         List<BehaviorOutput> outputs = turn.runHandler(
                 ReplyTurn.Answer.class,
                 due.trace(),
+                due.context(),
                 () -> answer.status() == ReplyStatus.SUCCESS
                         ? ReplyTurn.receiveReply(
                                 instance,

@@ -115,6 +115,7 @@ final class RepairTurn extends Turn {
         return runHandler(
                 ReplyTurn.Answer.class,
                 message.trace(),
+                message.context(),
                 () -> behavior.receiveRejection(
                         message.tag(), request, null, RepairCommand.DISCARD_REASON, RequestOutcome.NOT_APPLIED));
     }

@@ -128,7 +128,8 @@ final class ReplyTurn extends Turn {
             return false;
         }
         Object request = instance().typeContext().outboxSender().decodeMessage(message);
-        List<BehaviorOutput> outputs = runHandler(Answer.class, message.trace(), () -> handler.apply(request));
+        List<BehaviorOutput> outputs =
+                runHandler(Answer.class, message.trace(), message.context(), () -> handler.apply(request));
         if (outputs == null) {
             endObservation(Result.SUCCESS, null);
             return false;

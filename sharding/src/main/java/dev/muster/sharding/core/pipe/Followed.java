@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.pipe;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.entity.EntityInstance;
@@ -230,7 +231,10 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
             }
         };
         List<BehaviorOutput> outputs = turn.runHandler(
-                Followed.class, TraceContext.NONE, () -> instance.behavior().receiveFrom("a subscription", request));
+                Followed.class,
+                TraceContext.NONE,
+                RequestContext.empty(),
+                () -> instance.behavior().receiveFrom("a subscription", request));
         if (instance.isOnlyRead() && instance.behavior().hasPendingWrite()) {
             turn.discardEffects();
             turn.endObservation(Result.REFUSED, null);

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.pipe;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.PipeSink;
 import dev.muster.sharding.core.entity.ActiveObservation;
@@ -18,13 +19,15 @@ import org.jspecify.annotations.Nullable;
  * @param instanceNumber the {@linkplain PipesAndTimers number} of the instance that started the pipe
  * @param resendInterval the time within which the parked request that started it is resent; null if there is none
  * @param span covers the wait for the pipe; null if it is not traced
+ * @param context that of the turn that started the pipe
  */
 record NodePipeSink(
         EntityInstance instance,
         PipesAndTimers owner,
         int instanceNumber,
         @Nullable Duration resendInterval,
-        @Nullable ObservedActivity span)
+        @Nullable ObservedActivity span,
+        RequestContext context)
         implements PipeSink {
 
     void start(BehaviorOutput.Pipe pipe) {
@@ -62,9 +65,12 @@ record NodePipeSink(
     }
 
     private void runInSpan(Runnable work) {
-        ActiveObservation.of(span).runInScope(() -> {
-            work.run();
-            return work;
-        });
+        instance.mailbox()
+                .runInContext(
+                        context,
+                        () -> ActiveObservation.of(span).runInScope(() -> {
+                            work.run();
+                            return work;
+                        }));
     }
 }

@@ -40,7 +40,10 @@ public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, b
                 }
             };
             turn.perform(turn.runHandler(
-                    Piped.class, trace, () -> instance.behavior().receivePiped(request)));
+                    Piped.class,
+                    trace,
+                    sink.context(),
+                    () -> instance.behavior().receivePiped(request)));
         }
     }
 }

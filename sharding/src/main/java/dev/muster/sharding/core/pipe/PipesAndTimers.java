@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.pipe;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Cancel;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Erase;
@@ -62,12 +63,14 @@ public final class PipesAndTimers implements EntityFeature {
         if (output instanceof Pipe pipe) {
             startPipe(pipe, turn);
         } else if (output instanceof Schedule timer) {
-            timers().start(new TimerFired(timer.key(), timer.request(), null), timer.delay());
+            timers().start(new TimerFired(timer.key(), timer.request(), null, turn.context()), timer.delay());
             if (calls != null && calls.isContinuedBy(turn)) {
                 calls.onTimerStarted(timer.key());
             }
         } else if (output instanceof Repeat timer) {
-            timers().start(new TimerFired(timer.key(), timer.request(), timer.period()), timer.period());
+            timers().start(
+                            new TimerFired(timer.key(), timer.request(), timer.period(), RequestContext.empty()),
+                            timer.period());
         } else if (output instanceof Cancel cancel && timers != null) {
             timers.cancel(cancel.key());
             if (calls != null) {
@@ -105,7 +108,8 @@ public final class PipesAndTimers implements EntityFeature {
                 this,
                 currentInstance,
                 resendInterval,
-                turn.observation().beginPipe());
+                turn.observation().beginPipe(),
+                turn.context());
         if ((isDeferring && turn.keyedId() != null) || (calls != null && calls.isContinuedBy(turn))) {
             calls = calls == null ? new ParkedCalls() : calls;
             calls.onPipeStarted(sink);
@@ -148,7 +152,10 @@ public final class PipesAndTimers implements EntityFeature {
         };
         Object request = timer.request();
         turn.perform(turn.runHandler(
-                request.getClass(), TraceContext.NONE, () -> instance.behavior().receive(request)));
+                request.getClass(),
+                TraceContext.NONE,
+                timer.context(),
+                () -> instance.behavior().receive(request)));
     }
 
     void onPipeEnded(Piped result) {

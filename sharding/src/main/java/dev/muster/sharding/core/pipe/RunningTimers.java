@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.pipe;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.FeatureInput;
@@ -19,7 +20,7 @@ final class RunningTimers {
      * when its message is handled, so at most one message per timer is queued, however long the entity is busy.
      */
     public record TimerFired(
-            String key, Object request, @Nullable Duration period) implements FeatureInput {
+            String key, Object request, @Nullable Duration period, RequestContext context) implements FeatureInput {
         @Override
         public void handle(EntityInstance instance) {
             PipesAndTimers feature = instance.mailbox().findFeature(PipesAndTimers.class);

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.storage;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
@@ -125,7 +126,8 @@ public interface EntityStorage {
      * @throws ReleaseMismatchException if some member could not read the events; nothing has changed
      * @throws UnserializableMessage if they cannot be encoded
      */
-    default EncodedWrite persist(List<Object> events, Supplier<DeliveryRecord> deliveryChanges) {
+    default EncodedWrite persist(
+            List<Object> events, RequestContext context, Supplier<DeliveryRecord> deliveryChanges) {
         throw new AssertionError("an entity that is not event-sourced tried to persist " + events.size() + " events");
     }
 

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.storage;
 
 import dev.muster.membership.store.RejectedWriteException;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
@@ -13,6 +14,7 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.request.ContextText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -95,13 +97,14 @@ final class EventStorage implements EntityStorage {
     }
 
     @Override
-    public EncodedWrite persist(List<Object> events, Supplier<DeliveryRecord> deliveryChanges) {
+    public EncodedWrite persist(List<Object> events, RequestContext context, Supplier<DeliveryRecord> deliveryChanges) {
         List<Envelope> stored = new ArrayList<>(events.size() + 1);
+        int contextBytes = context.isEmpty() ? 0 : ContextText.encode(context).length();
         int bytes = 0;
         for (Object event : events) {
             EncodedValue encoded = type.rollout().encodeEvent(type.protocol(), event);
-            bytes += encoded.cbor().size();
-            stored.add(new StoredEvent(type.protocol().name(), encoded));
+            bytes += encoded.cbor().size() + contextBytes;
+            stored.add(new StoredEvent(type.protocol().name(), encoded, context));
         }
         DeliveryRecord changes = deliveryChanges.get();
         if (!changes.isEmpty()) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.watch;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.EntityTypeContext;
@@ -7,6 +8,7 @@ import dev.muster.sharding.core.entity.RequestRejector;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.WatchKey;
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class WatchedQuery {
     private static final int OVERHEAD_BYTES = 320;
 
-    final EncodedValue payload;
+    final Id id;
 
     /** The parked polls, by the id of their feed. */
     final Map<Long, Watchers.Poll> polls = new LinkedHashMap<>();
@@ -48,14 +50,17 @@ final class WatchedQuery {
     /** The entity's change count when the handler last ran. */
     private long evaluatedAt = -1;
 
-    WatchedQuery(EncodedValue payload, Object request) {
-        this.payload = payload;
+    /** The reply may depend on the context, so watchers share a query only if they have the same one. */
+    record Id(EncodedValue payload, RequestContext context) {}
+
+    WatchedQuery(Id id, Object request) {
+        this.id = id;
         this.request = request;
     }
 
     /** Estimates the size of the query in its encoded and decoded forms, without its polls and its reply. */
     long bytes() {
-        return OVERHEAD_BYTES + 2L * payload.cbor().size();
+        return OVERHEAD_BYTES + 2L * id.payload().cbor().size() + ContextText.estimateBytes(id.context());
     }
 
     long replyBytes() {

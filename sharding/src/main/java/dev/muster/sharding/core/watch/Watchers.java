@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.watch;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
@@ -23,6 +24,7 @@ import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -83,7 +85,7 @@ public final class Watchers implements EntityFeature {
     private final QueryAllowance allowance;
 
     /** In the order of their turns: the query that was evaluated last is at the end. */
-    private final Map<EncodedValue, WatchedQuery> queries = new LinkedHashMap<>();
+    private final Map<WatchedQuery.Id, WatchedQuery> queries = new LinkedHashMap<>();
 
     /** The parked polls for events or messages, by the id of their feed. */
     private final Map<Long, Poll> logPolls = new LinkedHashMap<>();
@@ -130,6 +132,7 @@ public final class Watchers implements EntityFeature {
     record Poll(RequestDelivery delivery, WatchKey key, boolean mayWait, long arrivalTick) {
         long bytes() {
             return POLL_OVERHEAD_BYTES
+                    + ContextText.estimateBytes(delivery.context())
                     + ((EncodedValue) delivery.request()).cbor().size();
         }
 
@@ -165,7 +168,7 @@ public final class Watchers implements EntityFeature {
         if (payload.equals(WatchKey.NO_QUERY)) {
             onLogPoll(poll);
         } else {
-            onQueryPoll(poll, payload, admitted.query());
+            onQueryPoll(poll, new WatchedQuery.Id(payload, delivery.context()), admitted.query());
         }
     }
 
@@ -185,20 +188,20 @@ public final class Watchers implements EntityFeature {
         }
     }
 
-    private void onQueryPoll(Poll poll, EncodedValue payload, Object request) {
-        WatchedQuery known = queries.get(payload);
+    private void onQueryPoll(Poll poll, WatchedQuery.Id id, Object request) {
+        WatchedQuery known = queries.get(id);
         if (known != null && dismissPredecessor(known.polls, poll)) {
             queryPollCount--;
         }
-        if (queryPollCount >= MAX_PARKED_POLLS || (known == null && queries.size() >= MAX_QUERIES)) {
+        if (queryPollCount >= MAX_PARKED_POLLS || (known == null && !hasRoomForQuery(id))) {
             refuseAtLimit(poll);
             return;
         }
-        WatchedQuery query = known == null ? new WatchedQuery(payload, request) : known;
+        WatchedQuery query = known == null ? new WatchedQuery(id, request) : known;
         query.wasPolled = true;
         boolean hasRoom = pollMemory.hasRoom(poll.bytes() + (known == null ? query.bytes() : 0));
         if (known == null && hasRoom) {
-            queries.put(payload, query);
+            queries.put(id, query);
             pollMemory.add(query.bytes());
         }
         boolean isDue = query.needsEvaluation(poll.key(), changeCount);
@@ -216,6 +219,19 @@ public final class Watchers implements EntityFeature {
         } else {
             refuseWithoutRoom(poll);
         }
+    }
+
+    /** Each user who watches the same query has another context, so such queries are limited only as polls are. */
+    private boolean hasRoomForQuery(WatchedQuery.Id id) {
+        if (queries.size() < MAX_QUERIES) {
+            return true;
+        }
+        return queries.size() < MAX_PARKED_POLLS
+                && (!id.context().isEmpty()
+                        || queries.keySet().stream()
+                                        .filter(other -> other.context().isEmpty())
+                                        .count()
+                                < MAX_QUERIES);
     }
 
     private boolean mayEvaluateOutOfTurn() {
@@ -268,7 +284,7 @@ public final class Watchers implements EntityFeature {
     private void evaluate(WatchedQuery query, Runnable answerUnparked) {
         long startNanos = mailbox.platform().nanoTime();
         dropReply(query);
-        query.evaluate(mailbox, this::runQuery, changeCount);
+        query.evaluate(mailbox, request -> runQuery(request, query.id.context()), changeCount);
         replyMemory.add(query.replyBytes());
         queryPollCount -= unparkIf(query.polls, poll -> {
             boolean isAnswered = !poll.mayWait() || !query.isKnownTo(poll.key());
@@ -278,9 +294,9 @@ public final class Watchers implements EntityFeature {
             return isAnswered;
         });
         answerUnparked.run();
-        boolean isKept = queries.remove(query.payload) != null;
+        boolean isKept = queries.remove(query.id) != null;
         if (isKept) {
-            queries.put(query.payload, query);
+            queries.put(query.id, query);
         }
         if (!isKept || replyMemory.heldBytes() > replyMemory.cacheLimit()) {
             dropReply(query);
@@ -291,11 +307,14 @@ public final class Watchers implements EntityFeature {
     }
 
     /** Runs the handler of a query. A failure does not restart the entity, because a query changes nothing. */
-    private BehaviorOutput runQuery(Object request) {
+    private BehaviorOutput runQuery(Object request, RequestContext context) {
         if (typeContext.protocol().hasVoidReply(request.getClass())) {
             return behavior.rejectQuery(request, "has no reply to it");
         }
-        BehaviorOutput output = behavior.evaluateQuery(request);
+        BehaviorOutput refusal = instance.checkRequest(request, context);
+        BehaviorOutput output = refusal == null
+                ? mailbox.runInContext(instance.contextFor(context), () -> behavior.evaluateQuery(request))
+                : refusal;
         if (!(output instanceof BehaviorOutput.Reply)) {
             new Turn(instance, null).discardEffects();
         }
@@ -439,7 +458,10 @@ public final class Watchers implements EntityFeature {
         if (log != null) {
             long nowMillis = mailbox.platform().currentTimeMillis();
             for (Envelope entry : journalEntries) {
-                log.append(entry instanceof StoredEvent stored ? stored.event() : null, nowMillis);
+                log.append(
+                        entry instanceof StoredEvent stored ? stored.event() : null,
+                        StoredEvent.contextOf(entry),
+                        nowMillis);
             }
         }
     }

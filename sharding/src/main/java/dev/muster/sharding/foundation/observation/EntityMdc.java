@@ -1,6 +1,11 @@
 package dev.muster.sharding.foundation.observation;
 
+import com.typesafe.config.Config;
 import dev.muster.membership.log.LogSanitizer;
+import dev.muster.sharding.RequestContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.LoggerFactory;
@@ -16,6 +21,7 @@ public final class EntityMdc {
     private static final String ID_KEY = "entityId";
     private static final String NODE_KEY = "node";
 
+    private static final String LOGGED_KEYS_SETTING = "muster.logged-context";
     private static final ThreadLocal<EntityMdc> PER_THREAD = ThreadLocal.withInitial(EntityMdc::new);
     private static volatile boolean isLazy;
 
@@ -53,6 +59,51 @@ public final class EntityMdc {
             mdc.populateMdc();
         }
         return mdc;
+    }
+
+    /**
+     * Returns the keys of request contexts that the configuration selects for the MDC.
+     *
+     * @throws IllegalArgumentException if one is not valid, or is one of Muster's own
+     */
+    public static List<String> readLoggedKeys(Config config) {
+        List<String> keys = config.hasPath(LOGGED_KEYS_SETTING) ? config.getStringList(LOGGED_KEYS_SETTING) : List.of();
+        for (String key : keys) {
+            try {
+                RequestContext.requireValidKey(key);
+            } catch (IllegalArgumentException invalid) {
+                throw new IllegalArgumentException(LOGGED_KEYS_SETTING + ": " + invalid.getMessage(), invalid);
+            }
+            if (List.of(TYPE_KEY, ID_KEY, NODE_KEY).contains(key)) {
+                throw new IllegalArgumentException(
+                        LOGGED_KEYS_SETTING + " must not list [" + key + "], which Muster sets itself");
+            }
+        }
+        return keys.stream().distinct().toList();
+    }
+
+    /** Runs code with some keys of a context in the MDC, and then restores their earlier values. */
+    static <T extends @Nullable Object> T runWith(RequestContext context, List<String> keys, Supplier<T> code) {
+        List<@Nullable String> earlier = new ArrayList<>(keys.size());
+        for (String key : keys) {
+            earlier.add(MDC.get(key));
+            set(key, context.asMap().get(key));
+        }
+        try {
+            return code.get();
+        } finally {
+            for (int index = 0; index < keys.size(); index++) {
+                set(keys.get(index), earlier.get(index));
+            }
+        }
+    }
+
+    private static void set(String key, @Nullable String value) {
+        if (value == null) {
+            MDC.remove(key);
+        } else {
+            MDC.put(key, value);
+        }
     }
 
     /** Marks the current thread as no longer running the entity, and removes the MDC entries. */

@@ -1,6 +1,9 @@
 package dev.muster.sharding.foundation.observation;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.observation.EntityStep.Kind;
+import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +62,12 @@ public final class EntityTypeObserver {
     /** Starts observing an entity's recovery, continuing the trace context of the request that triggered it. */
     public @Nullable ObservedActivity startRecovery(String entityId, String traceContext) {
         return startReceiverActivity(Kind.RECOVER, entityId, null, nextSampleWeight(recoverySampler), traceContext);
+    }
+
+    /** Runs code with a request context as the current one, and with its logged keys in the MDC. */
+    public <T extends @Nullable Object> T runInContext(RequestContext context, Supplier<T> code) {
+        List<String> keys = observers.loggedContextKeys();
+        return context.call(keys.isEmpty() ? code : () -> EntityMdc.runWith(context, keys, code));
     }
 
     /** Records the duration of a shard hand-off that has completed or was abandoned. */

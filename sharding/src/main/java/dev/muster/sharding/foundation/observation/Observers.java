@@ -21,19 +21,22 @@ public final class Observers implements Extension {
     private static final Logger LOG = OneLineLogger.of(Observers.class);
     private static final PerSystemExtensionId<Observers> ID = new PerSystemExtensionId<>(system -> {
         EntityMdc.hookIntoLogback();
-        return new Observers();
+        return new Observers(EntityMdc.readLoggedKeys(system.settings().config()));
     });
 
     private final Map<String, EntityTypeObserver> observersByType = new ConcurrentHashMap<>();
     private final List<StepRecorder> recorders = new CopyOnWriteArrayList<>();
     private final AtomicBoolean hasLoggedFailure = new AtomicBoolean();
+    private final List<String> loggedContextKeys;
     private volatile boolean isTiming;
     private volatile @Nullable Tracer tracer;
 
     @GuardedBy("this")
     private long lastTickNanos = System.nanoTime();
 
-    Observers() {}
+    Observers(List<String> loggedContextKeys) {
+        this.loggedContextKeys = loggedContextKeys;
+    }
 
     public static Observers of(ClassicActorSystemProvider system) {
         return ID.get(system);
@@ -95,6 +98,10 @@ public final class Observers implements Extension {
         long elapsedNanos = nowNanos - lastTickNanos;
         lastTickNanos = nowNanos;
         observersByType.values().forEach(type -> type.adaptSamplingRates(elapsedNanos));
+    }
+
+    List<String> loggedContextKeys() {
+        return loggedContextKeys;
     }
 
     boolean isTiming() {

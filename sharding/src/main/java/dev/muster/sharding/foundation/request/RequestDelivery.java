@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.request;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the key by which the entity deduplicates the request, or null
  * @param trace the request's {@link TraceContext}
  * @param payloadBytes the estimated memory of the request itself
+ * @param context the sender's context
  * @param isQuery whether the sender has declared this ask to be a read, which does not revive an erased entity
  */
 public record RequestDelivery(
@@ -26,6 +28,7 @@ public record RequestDelivery(
         @Nullable DeliveryKey key,
         String trace,
         int payloadBytes,
+        RequestContext context,
         boolean isQuery) {
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
 
@@ -38,7 +41,7 @@ public record RequestDelivery(
     /** The wrappers of an encoded request, and the names that are decoded with it from another node's frame. */
     private static final int ENCODED_BYTES = 192;
 
-    /** Creates a delivery that is not declared to be a read. */
+    /** Creates a delivery that has no context and is not declared to be a read. */
     public RequestDelivery(
             String entityType,
             String entityId,
@@ -47,7 +50,7 @@ public record RequestDelivery(
             @Nullable DeliveryKey key,
             String trace,
             int payloadBytes) {
-        this(entityType, entityId, request, replyTo, key, trace, payloadBytes, false);
+        this(entityType, entityId, request, replyTo, key, trace, payloadBytes, RequestContext.empty(), false);
     }
 
     /** Creates a delivery for a request that is encoded or has no large components. */
@@ -82,20 +85,32 @@ public record RequestDelivery(
     }
 
     public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
-        return new RequestDelivery(entityType, entityId, request, newReplyTo, key, trace, payloadBytes, isQuery);
+        return new RequestDelivery(
+                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, isQuery);
     }
 
     RequestDelivery withKey(DeliveryKey newKey) {
-        return new RequestDelivery(entityType, entityId, request, replyTo, newKey, trace, payloadBytes, isQuery);
+        return new RequestDelivery(
+                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, isQuery);
     }
 
     public RequestDelivery asQuery() {
-        return new RequestDelivery(entityType, entityId, request, replyTo, key, trace, payloadBytes, true);
+        return new RequestDelivery(entityType, entityId, request, replyTo, key, trace, payloadBytes, context, true);
+    }
+
+    public RequestDelivery withContext(RequestContext newContext) {
+        return newContext.isEmpty() && context.isEmpty()
+                ? this
+                : new RequestDelivery(
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, newContext, isQuery);
     }
 
     /** Returns what the memory budget is charged while this request waits. */
     public int estimatedBytes() {
-        return payloadBytes + trace.length() + (replyTo.isOneWay() ? TELL_BYTES : ASK_BYTES);
+        return payloadBytes
+                + trace.length()
+                + ContextText.estimateBytes(context)
+                + (replyTo.isOneWay() ? TELL_BYTES : ASK_BYTES);
     }
 
     /**
@@ -128,7 +143,8 @@ public record RequestDelivery(
     public RequestDelivery withoutContent() {
         return request instanceof EncodedValue encoded
                 ? new RequestDelivery(
-                        entityType, entityId, new EncodedValue(encoded.name(), NO_CONTENT), replyTo, key, trace)
+                                entityType, entityId, new EncodedValue(encoded.name(), NO_CONTENT), replyTo, key, trace)
+                        .withContext(context)
                 : this;
     }
 

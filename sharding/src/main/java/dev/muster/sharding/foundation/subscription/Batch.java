@@ -3,7 +3,7 @@ package dev.muster.sharding.foundation.subscription;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.Update.GapReason;
-import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.watch.PollResult;
 import java.util.ArrayList;
@@ -34,12 +34,12 @@ record Batch<T>(
     }
 
     static <T> Batch<T> decode(
-            WatchKey poll, PollResult result, BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
+            WatchKey poll, PollResult result, BiFunction<FeedPosition, PollResult.Entry, Update<T>> decoder) {
         List<Update<T>> updates = new ArrayList<>(result.entries().size());
         long bytes = 0;
         for (PollResult.Entry entry : result.entries()) {
-            updates.add(decoder.apply(new FeedPosition(result.epoch(), entry.sequenceNr()), entry.value()));
-            bytes += entry.value().cbor().size();
+            updates.add(decoder.apply(new FeedPosition(result.epoch(), entry.sequenceNr()), entry));
+            bytes += entry.value().cbor().size() + ContextText.estimateBytes(entry.context());
         }
         return new Batch<>(poll, result.epoch(), result.after(), result.upTo(), result.gap(), updates, bytes);
     }

@@ -95,7 +95,7 @@ public final class EntityTopic<T> implements Topic<T> {
     }
 
     private Feed<T> feed() {
-        return Feeds.sequence((PollTarget) entity, Subscriptions.Kind.TOPIC, type, this::decode);
+        return Feeds.topic((PollTarget) entity, type, this::decode);
     }
 
     private Update<T> decode(FeedPosition position, EncodedValue encoded) {

@@ -1,13 +1,16 @@
 package dev.muster.sharding.foundation.subscription;
 
+import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.LivePublisher;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.sharding.foundation.watch.PollResult;
 import java.util.Objects;
 import java.util.concurrent.Flow;
 import java.util.function.BiFunction;
@@ -20,9 +23,10 @@ public final class Feeds {
 
     /** Returns the publisher of the replies to an encoded query, whose reply type must be {@code R}. */
     @SuppressWarnings("unchecked") // The protocol decodes a reply as the type that its request declares.
-    public static <R> LivePublisher<R> watch(PollTarget target, EncodedValue query, Class<?> queryClass) {
+    public static <R> LivePublisher<R> watch(
+            PollTarget target, EncodedValue query, Class<?> queryClass, RequestContext context) {
         Subscriptions.Source source =
-                new Subscriptions.Source(Subscriptions.Kind.WATCH, target.entityName(), query, queryClass);
+                new Subscriptions.Source(Subscriptions.Kind.WATCH, target.entityName(), query, queryClass, context);
         Function<Cbor, R> decoder = reply -> (R) Objects.requireNonNull(
                 target.protocol().decodeReply(queryClass, reply).valueUnlessChanged());
         return subscriber -> target.subscriptions()
@@ -30,37 +34,45 @@ public final class Feeds {
     }
 
     /** Returns the events of an event-sourced entity, whose event type must be {@code V}. */
-    @SuppressWarnings("unchecked") // The protocol decodes only its own events.
     public static <V> Feed<V> events(PollTarget target) {
-        return sequence(target, Subscriptions.Kind.EVENTS, Object.class, (position, stored) -> {
-            // An upcast may return null, which readers of the event log also see as a gap.
-            Decoded decoded = target.protocol().decodeEvent(stored);
-            V event = (V) decoded.valueEvenIfPartial();
-            return event == null
-                            || target.rollout()
-                                    .findNewerInEvent(target.protocol(), decoded)
-                                    .isPresent()
-                    ? new Update.Gap<>(position, Update.GapReason.UNREADABLE)
-                    : new Update.Item<>(position, event);
-        });
+        return new Sequence<V>(
+                target,
+                sourceOf(target, Subscriptions.Kind.EVENTS, Object.class),
+                (position, entry) -> Feeds.<V>decodeEvent(target, position, entry.value()),
+                null);
     }
 
-    static <T> Feed<T> sequence(
-            PollTarget target,
-            Subscriptions.Kind kind,
-            Class<?> valueType,
-            BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
-        return new Sequence<>(
+    @SuppressWarnings("unchecked") // The protocol decodes only its own events.
+    private static <V> Update<V> decodeEvent(PollTarget target, FeedPosition position, EncodedValue stored) {
+        // An upcast may return null, which readers of the event log also see as a gap.
+        Decoded decoded = target.protocol().decodeEvent(stored);
+        V event = (V) decoded.valueEvenIfPartial();
+        return event == null
+                        || target.rollout()
+                                .findNewerInEvent(target.protocol(), decoded)
+                                .isPresent()
+                ? new Update.Gap<>(position, Update.GapReason.UNREADABLE)
+                : new Update.Item<>(position, event);
+    }
+
+    static <T> Feed<T> topic(
+            PollTarget target, Class<?> valueType, BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
+        return new Sequence<T>(
                 target,
-                new Subscriptions.Source(kind, target.entityName(), WatchKey.NO_QUERY, valueType),
-                decoder,
+                sourceOf(target, Subscriptions.Kind.TOPIC, valueType),
+                (position, entry) -> decoder.apply(position, entry.value()),
                 null);
+    }
+
+    private static Subscriptions.Source sourceOf(PollTarget target, Subscriptions.Kind kind, Class<?> valueType) {
+        return new Subscriptions.Source(
+                kind, target.entityName(), WatchKey.NO_QUERY, valueType, RequestContext.empty());
     }
 
     private record Sequence<T>(
             PollTarget target,
             Subscriptions.Source source,
-            BiFunction<FeedPosition, EncodedValue, Update<T>> decoder,
+            BiFunction<FeedPosition, PollResult.Entry, Update<T>> decoder,
             @Nullable FeedPosition start)
             implements PositionedFeed<T> {
         @Override
@@ -73,6 +85,20 @@ public final class Feeds {
         public LivePublisher<Update<T>> after(FeedPosition position) {
             Objects.requireNonNull(position, "the position must not be null");
             return new Sequence<>(target, source, decoder, position);
+        }
+
+        @Override
+        public Feed<EventWithContext<T>> withContexts() {
+            if (source.kind() != Subscriptions.Kind.EVENTS || source.valueType() != Object.class) {
+                return PositionedFeed.super.withContexts();
+            }
+            return new Sequence<EventWithContext<T>>(
+                    target,
+                    sourceOf(target, source.kind(), EventWithContext.class),
+                    (position, entry) -> decoder.apply(position, entry) instanceof Update.Item<T> item
+                            ? new Update.Item<>(position, new EventWithContext<>(item.value(), entry.context()))
+                            : new Update.Gap<>(position, Update.GapReason.UNREADABLE),
+                    start);
         }
     }
 

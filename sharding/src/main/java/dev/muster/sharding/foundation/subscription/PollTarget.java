@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.subscription;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
@@ -21,5 +22,5 @@ public interface PollTarget {
     Subscriptions subscriptions();
 
     /** Sends a poll to the entity's current owner. The future has an encoded {@link PollResult}. */
-    CompletableFuture<Cbor> poll(EncodedValue query, WatchKey key, Duration timeout);
+    CompletableFuture<Cbor> poll(EncodedValue query, RequestContext context, WatchKey key, Duration timeout);
 }

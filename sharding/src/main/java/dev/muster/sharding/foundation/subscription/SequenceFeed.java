@@ -3,7 +3,6 @@ package dev.muster.sharding.foundation.subscription;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.watch.PollResult;
 import java.util.ArrayDeque;
@@ -28,7 +27,7 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
     private static final int MAX_RECENT_BATCHES = 256;
     private static final long MAX_RECENT_BYTES = 1 << 20;
 
-    private final BiFunction<FeedPosition, EncodedValue, Update<T>> decoder;
+    private final BiFunction<FeedPosition, PollResult.Entry, Update<T>> decoder;
     private final Deque<Batch<T>> recent = new ArrayDeque<>();
     private final Set<FeedSubscription<Update<T>>> catchingUp = new LinkedHashSet<>();
     private long recentBytes;
@@ -44,7 +43,9 @@ final class SequenceFeed<T> extends SharedFeed<Update<T>> {
     private int readFailures;
 
     SequenceFeed(
-            PollTarget target, Subscriptions.Source source, BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
+            PollTarget target,
+            Subscriptions.Source source,
+            BiFunction<FeedPosition, PollResult.Entry, Update<T>> decoder) {
         super(target, source);
         this.decoder = decoder;
     }

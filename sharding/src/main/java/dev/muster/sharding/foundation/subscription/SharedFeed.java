@@ -8,6 +8,7 @@ import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.watch.LiveMemory;
@@ -96,7 +97,10 @@ abstract class SharedFeed<T> {
 
     /** Estimates the size of a feed without the updates that it keeps. */
     static long estimateBytes(Subscriptions.Source source, int subscriberCount) {
-        return FEED_OVERHEAD_BYTES + source.query().cbor().size() + (long) subscriberCount * SUBSCRIBER_BYTES;
+        return FEED_OVERHEAD_BYTES
+                + source.query().cbor().size()
+                + ContextText.estimateBytes(source.context())
+                + (long) subscriberCount * SUBSCRIBER_BYTES;
     }
 
     final synchronized boolean hasRoomForSubscriber() {
@@ -231,7 +235,7 @@ abstract class SharedFeed<T> {
 
     private CompletableFuture<Cbor> sendToOwner(WatchKey key) {
         try {
-            return target.poll(source.query(), key, POLL_TIMEOUT);
+            return target.poll(source.query(), source.context(), key, POLL_TIMEOUT);
         } catch (Overloaded refused) {
             return CompletableFuture.failedFuture(refused);
         }

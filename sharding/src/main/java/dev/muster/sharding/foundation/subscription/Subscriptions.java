@@ -5,6 +5,7 @@ import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
@@ -59,8 +60,9 @@ public final class Subscriptions implements Extension {
      * Identifies what a feed polls for.
      *
      * @param valueType tells apart the subscribers of a topic that decode its messages as different classes
+     * @param context that of a watch, and otherwise empty
      */
-    record Source(Kind kind, EntityName entity, EncodedValue query, Class<?> valueType) {}
+    record Source(Kind kind, EntityName entity, EncodedValue query, Class<?> valueType, RequestContext context) {}
 
     /**
      * The subscriptions to one source. It names no query and no value.

@@ -3,9 +3,11 @@ package dev.muster.sharding.foundation.watch;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.request.WireFields;
@@ -42,7 +44,11 @@ public record PollResult(
             GapReason.UNKNOWN_POSITION);
 
     /** An event, a message or a reply. */
-    public record Entry(long sequenceNr, EncodedValue value) {}
+    public record Entry(long sequenceNr, EncodedValue value, RequestContext context) {
+        public Entry(long sequenceNr, EncodedValue value) {
+            this(sequenceNr, value, RequestContext.empty());
+        }
+    }
 
     /** Returns the result for a query. {@code reply} is null if the polling node has it already. */
     public static PollResult ofQuery(long hash, @Nullable Cbor reply) {
@@ -65,6 +71,9 @@ public record PollResult(
         for (Entry entry : entries) {
             WireFields.write(entry.value(), out.writeVarint(entry.sequenceNr()));
         }
+        if (entries.stream().anyMatch(entry -> !entry.context().isEmpty())) { // Earlier releases ignore what follows.
+            entries.forEach(entry -> out.writeString(ContextText.encode(entry.context())));
+        }
         return EncodedReply.success(new Cbor(out.toBytes()));
     }
 
@@ -82,6 +91,11 @@ public record PollResult(
         int gapCode = (int) in.readVarintAtMost(GAP_CODES.size());
         List<Entry> entries =
                 in.readList(MAX_ENTRIES, 3, entry -> new Entry(entry.readVarint(), WireFields.readEncoded(entry)));
+        if (in.remaining() > 0) {
+            entries = entries.stream()
+                    .map(entry -> new Entry(entry.sequenceNr(), entry.value(), ContextText.read(in)))
+                    .toList();
+        }
         return new PollResult(epoch, after, upTo, head, gapCode == 0 ? null : GAP_CODES.get(gapCode - 1), entries);
     }
 }

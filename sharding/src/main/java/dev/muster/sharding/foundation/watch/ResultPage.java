@@ -1,8 +1,10 @@
 package dev.muster.sharding.foundation.watch;
 
 import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.ContextText;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +42,8 @@ public final class ResultPage {
      * @param value null for a journal entry that is not an event
      * @return whether the page takes further entries
      */
-    public boolean add(long sequenceNr, @Nullable EncodedValue value) {
-        int size = value == null ? 0 : value.name().length() + value.cbor().size();
+    public boolean add(long sequenceNr, @Nullable EncodedValue value, RequestContext context) {
+        int size = value == null ? 0 : value.name().length() + value.cbor().size() + ContextText.estimateBytes(context);
         if (upTo == after) {
             after = sequenceNr - 1;
         } else if (sequenceNr != upTo + 1 || isFull() || bytes + size > PollResult.MAX_BYTES) {
@@ -49,7 +51,7 @@ public final class ResultPage {
         }
         upTo = sequenceNr;
         if (value != null) {
-            entries.add(new PollResult.Entry(sequenceNr, value));
+            entries.add(new PollResult.Entry(sequenceNr, value, context));
             bytes += size;
         }
         return !isFull();

@@ -1,9 +1,11 @@
 package dev.muster.sharding.foundation.watch;
 
 import dev.muster.membership.wire.Pure;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -35,9 +37,9 @@ public final class UpdateLog {
         UpdateLog newLog();
     }
 
-    private record Entry(long sequenceNr, @Nullable EncodedValue value, long addedMillis) {
+    private record Entry(long sequenceNr, @Nullable EncodedValue value, RequestContext context, long addedMillis) {
         int size() {
-            return value == null ? 0 : value.cbor().size();
+            return value == null ? 0 : value.cbor().size() + ContextText.estimateBytes(context);
         }
     }
 
@@ -92,7 +94,12 @@ public final class UpdateLog {
      * Appends an entry with the next sequence number. {@code value} is null for a journal entry that is not an event.
      */
     public void append(@Nullable EncodedValue value, long nowMillis) {
-        Entry entry = new Entry(++head, value, nowMillis);
+        append(value, RequestContext.empty(), nowMillis);
+    }
+
+    /** Appends an event with its stored context. */
+    public void append(@Nullable EncodedValue value, RequestContext context, long nowMillis) {
+        Entry entry = new Entry(++head, value, context, nowMillis);
         entries.add(entry);
         bytes += entry.size();
         trim(nowMillis, isFollowed ? 1 : 0);
@@ -157,7 +164,7 @@ public final class UpdateLog {
         }
         ResultPage page = new ResultPage(position, head);
         for (Entry entry : newer) {
-            if (!page.add(entry.sequenceNr(), entry.value())) {
+            if (!page.add(entry.sequenceNr(), entry.value(), entry.context())) {
                 break;
             }
         }

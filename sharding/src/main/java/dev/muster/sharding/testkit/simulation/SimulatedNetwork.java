@@ -105,7 +105,8 @@ final class SimulatedNetwork {
             replyTo.markSentTo(owner.id());
         }
         RequestDelivery sent = new RequestDelivery(
-                delivery.entityType(), delivery.entityId(), request, replyTo, delivery.key(), delivery.trace());
+                        delivery.entityType(), delivery.entityId(), request, replyTo, delivery.key(), delivery.trace())
+                .withContext(delivery.context());
         Message message = new Message(
                 origin,
                 origin.node().currentParticipant(),

@@ -472,7 +472,9 @@ public final class SimulatedNode
                     .subMap(page.after(), false, page.head(), true)
                     .values()) {
                 if (!page.add(
-                        entry.sequenceNr(), entry.payload() instanceof StoredEvent stored ? stored.event() : null)) {
+                        entry.sequenceNr(),
+                        entry.payload() instanceof StoredEvent stored ? stored.event() : null,
+                        StoredEvent.contextOf(entry.payload()))) {
                     break;
                 }
             }

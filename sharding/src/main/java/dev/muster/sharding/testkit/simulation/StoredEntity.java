@@ -1,5 +1,6 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.entity.EntityTypeContext;
@@ -56,10 +57,15 @@ public final class StoredEntity {
 
     /** Returns all events since the last erasure, including those that were deleted after a snapshot. */
     public List<Object> events() {
-        List<Object> events = new ArrayList<>();
+        return eventsWithContexts().stream().map(EventWithContext::event).toList();
+    }
+
+    public List<EventWithContext<Object>> eventsWithContexts() {
+        List<EventWithContext<Object>> events = new ArrayList<>();
         for (Object payload : data.history()) {
             if (payload instanceof StoredEvent stored) {
-                events.add(typeContext.protocol().decodeEvent(stored.event()).valueEvenIfPartial());
+                events.add(new EventWithContext<>(
+                        typeContext.protocol().decodeEvent(stored.event()).valueEvenIfPartial(), stored.context()));
             }
         }
         return Collections.unmodifiableList(events);

@@ -1,6 +1,7 @@
 package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
@@ -254,6 +255,9 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
 
     /** Runs until {@code isDone} holds after a step, or until the time is up. Returns whether it holds. */
     public boolean runUntil(BooleanSupplier isDone, long timeoutNanos) {
+        if (!RequestContext.current().isEmpty()) { // The tasks stand for other threads than the one that waits.
+            return RequestContext.empty().call(() -> runUntil(isDone, timeoutNanos));
+        }
         if (isAfterStep) {
             throw new IllegalStateException("an invariant must not wait for the application");
         }

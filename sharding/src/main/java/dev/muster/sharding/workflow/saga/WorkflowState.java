@@ -115,6 +115,11 @@ public record WorkflowState<P>(
     }
 
     @Override
+    public boolean isStarted() {
+        return plan != null;
+    }
+
+    @Override
     public boolean isFinished() {
         return progress.isFinished();
     }

@@ -1,0 +1,185 @@
+package dev.muster.sharding;
+
+import dev.muster.membership.marker.Internal;
+import dev.muster.membership.wire.Unicode;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A small, immutable map of strings that travels with a request, such as the user, the tenant and a correlation id.
+ *
+ * <pre>{@code
+ * RequestContext context = RequestContext.of("user", "ann").with("tenant", "acme");
+ * node.entity(Account.class, "17").withContext(context).ask(new Deposit(500));
+ *
+ * // In the handler:
+ * String user = RequestContext.current().get("user").orElse("unknown");
+ * }</pre>
+ *
+ * <p>A request carries the context of its {@linkplain EntityRef#withContext reference}, or else the {@linkplain
+ * #current current context} of the thread that sends it. While a handler runs, the context of its request is current.
+ * It therefore passes on to the asks, tells, pipes, outbox messages, one-time timers and one-time reminders that the
+ * handler starts. A workflow keeps the context of the request that started it.
+ *
+ * <p>Outbox messages, reminders and workflows store their context, so it must not contain secrets. A context has at
+ * most {@value #MAX_BYTES} bytes of UTF-8, where each entry counts two bytes more than its key and its value.
+ */
+public final class RequestContext {
+    /** The size limit of a context. */
+    public static final int MAX_BYTES = 600;
+
+    private static final Pattern KEY = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+    private static final RequestContext EMPTY = new RequestContext(new TreeMap<>());
+
+    /** Has no value in place of the empty context, so that a pooled thread does not keep this class loaded. */
+    private static final ThreadLocal<@Nullable RequestContext> CURRENT = new ThreadLocal<>();
+
+    private final SortedMap<String, String> entries;
+
+    /** Ends the time for which a context is current. It must be closed by the thread that opened it. */
+    public interface Scope extends AutoCloseable {
+        /** Makes the previous context current again. */
+        @Override
+        void close();
+    }
+
+    private RequestContext(SortedMap<String, String> entries) {
+        this.entries = Collections.unmodifiableSortedMap(entries);
+    }
+
+    /** Returns the context without entries, which is that of a request whose sender has set none. */
+    public static RequestContext empty() {
+        return EMPTY;
+    }
+
+    /** Returns a context with one entry; see {@link #with}. */
+    public static RequestContext of(String key, String value) {
+        return EMPTY.with(key, value);
+    }
+
+    /** Returns a context with the entries of a map; see {@link #with}. */
+    public static RequestContext of(Map<String, String> entries) {
+        SortedMap<String, String> copy = new TreeMap<>();
+        int bytes = 0;
+        for (Map.Entry<String, String> entry : entries.entrySet()) {
+            String key = requireValidKey(entry.getKey());
+            String value = requireValidValue(key, entry.getValue());
+            copy.put(key, value);
+            bytes += key.length() + value.getBytes(StandardCharsets.UTF_8).length + 2;
+            if (bytes > MAX_BYTES) {
+                throw new IllegalArgumentException("a request context must have at most " + MAX_BYTES
+                        + " bytes, had at least " + bytes + " with the keys " + copy.keySet());
+            }
+        }
+        return copy.isEmpty() ? EMPTY : new RequestContext(copy);
+    }
+
+    /**
+     * Returns the context of the code that the calling thread is running. That is the request's in a handler, in its
+     * {@code thenReply} and {@code thenRun} functions and in {@code pipeBlocking}, and the workflow's in a step or a
+     * call. It is empty in {@code apply}, in {@code onActivate} and in the callbacks of a stage.
+     */
+    public static RequestContext current() {
+        RequestContext context = CURRENT.get();
+        return context == null ? EMPTY : context;
+    }
+
+    /**
+     * Returns a copy with an entry, which replaces any other with that key.
+     *
+     * @param key 1 to 64 ASCII letters, digits, dots, hyphens or underscores
+     * @param value any text without control characters and line separators
+     * @throws IllegalArgumentException if one of them has another form, or the context would be too large
+     */
+    public RequestContext with(String key, String value) {
+        Map<String, String> copy = new LinkedHashMap<>(entries);
+        copy.put(key, value);
+        return of(copy);
+    }
+
+    /** Returns a copy that has only those of its entries whose keys are given. */
+    public RequestContext only(Collection<String> keys) {
+        SortedMap<String, String> kept = new TreeMap<>(entries);
+        kept.keySet().retainAll(keys);
+        return kept.isEmpty() ? EMPTY : kept.size() == entries.size() ? this : new RequestContext(kept);
+    }
+
+    /** Returns the value for a key, or an empty value if the context does not have it. */
+    public Optional<String> get(String key) {
+        return Optional.ofNullable(entries.get(key));
+    }
+
+    /** Returns the entries in the order of their keys. The map is unmodifiable. */
+    public Map<String, String> asMap() {
+        return entries;
+    }
+
+    /** Returns whether the context has no entries. */
+    @SuppressWarnings("ReferenceEquality") // There is only one empty context.
+    public boolean isEmpty() {
+        return this == EMPTY;
+    }
+
+    /** Runs code on the calling thread with this context as the current one, and returns its result. */
+    public <T extends @Nullable Object> T call(Supplier<T> code) {
+        Scope scope = makeCurrent();
+        try {
+            return code.get();
+        } finally {
+            scope.close();
+        }
+    }
+
+    /** Makes this the current context of the calling thread until the result is closed, as a servlet filter would. */
+    public Scope makeCurrent() {
+        RequestContext previous = CURRENT.get();
+        CURRENT.set(isEmpty() ? null : this);
+        return () -> CURRENT.set(previous);
+    }
+
+    /** Checks the form of a key, and returns it. */
+    @Internal
+    public static String requireValidKey(String key) {
+        if (!KEY.matcher(Objects.requireNonNull(key, "the key of a request context must not be null"))
+                .matches()) {
+            throw new IllegalArgumentException("the key of a request context must have 1 to 64 ASCII letters, digits,"
+                    + " dots, hyphens or underscores, was [" + Unicode.abbreviate(key, 64) + "]");
+        }
+        return key;
+    }
+
+    private static String requireValidValue(String key, @Nullable String value) {
+        if (value == null) {
+            throw new NullPointerException("the value of [" + key + "] in a request context must not be null");
+        } else if (value.chars().anyMatch(next -> Character.isISOControl(next) || next == 0x2028 || next == 0x2029)) {
+            throw new IllegalArgumentException(
+                    "the value of [" + key + "] in a request context must not contain control characters");
+        }
+        return Unicode.requireWellFormed("the value of a request context", value);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof RequestContext that && entries.equals(that.entries);
+    }
+
+    @Override
+    public int hashCode() {
+        return entries.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return entries.toString();
+    }
+}
