@@ -9,6 +9,7 @@ import dev.muster.runtime.feature.NodeServices;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.cluster.release.ApplicationStart;
@@ -153,6 +154,6 @@ public final class ScheduleFeature implements NodeFeature, SuspendedSenders {
         host.platform()
                 .scheduleAsHeartbeat(() -> host.timer().accept(POLL_INTERVAL, () -> keepActive(host, singleton)));
         PollTarget target = (PollTarget) host.entities().entity(singleton.type(), singleton.id());
-        Object unused = target.poll(WatchKey.NO_QUERY, WatchKey.KEEP_ACTIVE, POLL_TIMEOUT);
+        Object unused = target.poll(WatchKey.NO_QUERY, RequestContext.empty(), WatchKey.KEEP_ACTIVE, POLL_TIMEOUT);
     }
 }

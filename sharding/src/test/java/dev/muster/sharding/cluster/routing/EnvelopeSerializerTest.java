@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.placement.StoreAccessReport;
@@ -18,6 +19,7 @@ import dev.muster.sharding.cluster.transport.Pauses;
 import dev.muster.sharding.cluster.transport.StreamBatch;
 import dev.muster.sharding.cluster.transport.StreamCredit;
 import dev.muster.sharding.cluster.transport.StreamPosition;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Generation;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
@@ -74,6 +76,9 @@ class EnvelopeSerializerTest {
     private static final OutboxMessageKey.Origin ORIGIN =
             new OutboxMessageKey.Origin(new EntityName("Purse", "\u00e4"), -7);
 
+    private static final RequestContext CONTEXT =
+            RequestContext.of("user", "\u00e4=b").with("tenant", "");
+
     private static final DeliveryRecord MESSAGES = new DeliveryRecord(
             0,
             LEDGER.replies(),
@@ -81,8 +86,21 @@ class EnvelopeSerializerTest {
                     new Generation(-7, 12),
                     new OutgoingMessage(12, new EntityName("Purse", "b"), new EncodedValue("add", Cbor.EMPTY), "tag"),
                     new OutgoingMessage(
-                            13, new EntityName("Purse", "b"), new EncodedValue("add", Cbor.EMPTY), "", "00-a-b-01"),
-                    new Reminder("traced", 1, new EncodedValue("add", Cbor.EMPTY), "", "00-a-b-01 state=1"),
+                            13,
+                            new EntityName("Purse", "b"),
+                            new EncodedValue("add", Cbor.EMPTY),
+                            "",
+                            "00-a-b-01",
+                            CONTEXT),
+                    new DeliveryEntry.ProcessContext(CONTEXT),
+                    new Reminder("untraced", 1, new EncodedValue("add", Cbor.EMPTY), "").withContext(CONTEXT),
+                    new Reminder(
+                            "traced",
+                            1,
+                            new EncodedValue("add", Cbor.EMPTY),
+                            "",
+                            "00-a-b-01 state=1",
+                            RequestContext.empty()),
                     new MessageSettled(11),
                     new HandledMessage(ORIGIN, 3, EncodedReply.failure(ReplyStatus.REJECTED, "no")),
                     new SenderEvicted(ORIGIN),
@@ -96,6 +114,7 @@ class EnvelopeSerializerTest {
                 EncodedReply.success(Cbor.EMPTY),
                 EncodedReply.failure(ReplyStatus.REJECTED, "by must not be 0"),
                 new StoredEvent("Counter", encoded),
+                new StoredEvent("Counter", encoded, CONTEXT),
                 new StoredState(new EncodedValue("Counter", new Cbor(new byte[100_000]))),
                 new StoredState(encoded, LEDGER),
                 new StoredDeliveryState(LEDGER),

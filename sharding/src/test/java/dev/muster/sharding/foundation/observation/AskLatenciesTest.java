@@ -3,11 +3,12 @@ package dev.muster.sharding.foundation.observation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class AskLatenciesTest {
-    private final Observers observers = new Observers();
+    private final Observers observers = new Observers(List.of());
     private final AskLatencies latencies = new AskLatencies(observers);
 
     @Test

@@ -6,6 +6,7 @@ import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -179,9 +180,8 @@ class SubscriptionsTest {
 
     /** Returns a feed whose values are their sequence numbers. */
     private Feed<Long> feed(String id) {
-        return Feeds.sequence(
+        return Feeds.topic(
                 new Target(id),
-                Subscriptions.Kind.EVENTS,
                 Long.class,
                 (FeedPosition position, EncodedValue value) -> new Update.Item<>(position, position.sequenceNr()));
     }
@@ -229,7 +229,8 @@ class SubscriptionsTest {
         }
 
         @Override
-        public CompletableFuture<Cbor> poll(EncodedValue query, WatchKey key, Duration timeout) {
+        public CompletableFuture<Cbor> poll(
+                EncodedValue query, RequestContext context, WatchKey key, Duration timeout) {
             Poll poll = new Poll(key, new CompletableFuture<>());
             polls.add(poll);
             return poll.reply();

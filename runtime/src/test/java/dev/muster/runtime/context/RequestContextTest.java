@@ -1,0 +1,245 @@
+package dev.muster.runtime.context;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.Collected;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.consumer.ConsumerKit;
+import dev.muster.runtime.context.Ledger.Note;
+import dev.muster.runtime.context.Ledger.Noted;
+import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.EventWithContext;
+import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Sent;
+import dev.muster.sharding.Workflow;
+import dev.muster.sharding.WorkflowStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+
+/** The rules of request contexts, in the test kits. */
+class RequestContextTest {
+    private static final RequestContext ANN = RequestContext.of("user", "ann").with("tenant", "acme");
+    private static final RequestContext BOB = RequestContext.of("user", "bob").with("tenant", "other");
+
+    private static Node.Builder application() {
+        return Node.named("contexts")
+                .entity(
+                        Ledger.class,
+                        Ledger::new,
+                        EntitySettings.defaults().withGroupCommit().withSnapshotEvery(3))
+                .entity(Audit.class, Audit::new);
+    }
+
+    private static EntityRef<Ledger> ledger(ApplicationKit kit, String id, RequestContext context) {
+        return kit.entity(Ledger.class, id).withContext(context);
+    }
+
+    private static List<String> notes(ApplicationKit kit, String id) {
+        return ((Ledger.State) kit.state(Ledger.class, id)).notes();
+    }
+
+    @Test
+    void all_work_that_a_request_causes_has_its_context() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            ledger(kit, "a", ANN).await(new Ledger.Spread("b"));
+            kit.advance(Duration.ofMinutes(1));
+
+            assertThat(notes(kit, "a"))
+                    .containsExactlyInAnyOrder(
+                            "pipe:ann", "blocking as ann:ann", "timer:ann", "reminder:ann", "reply:ann");
+            assertThat(notes(kit, "b"))
+                    .containsExactlyInAnyOrder("tell:ann", "ask:ann", "once:ann", "message:ann", "action:ann");
+        }
+    }
+
+    @Test
+    void no_request_sees_the_context_of_another_under_group_commit_and_faults() {
+        ApplicationKit.explore(20, RequestContextTest::application, kit -> {
+            kit.injectFaults();
+            List<String> users = List.of("ann", "bob", "nobody");
+            Map<String, CompletionStage<String>> replies = new LinkedHashMap<>();
+            for (int index = 0; index < 30; index++) {
+                String user = users.get(index % 3);
+                RequestContext context =
+                        user.equals("nobody") ? RequestContext.empty() : RequestContext.of("user", user);
+                replies.put(
+                        index + " " + user,
+                        ledger(kit, "a", context).once("k" + index).ask(new Note(user), Duration.ofHours(1)));
+            }
+
+            replies.forEach((key, reply) -> assertThat(key).endsWith(" " + kit.await(reply)));
+            kit.settle();
+            assertThat(notes(kit, "a")).hasSize(30).containsOnly("ann:ann", "bob:bob", "nobody:nobody");
+        });
+    }
+
+    @Test
+    void a_workflow_keeps_the_context_of_its_start_through_faults_signals_and_children() {
+        ApplicationKit.explore(10, RequestContextTest::application, kit -> {
+            EntityRef<Audit> audit = kit.entity(Audit.class, "w");
+            audit.withContext(ANN).await(Workflow.start(new Audit.Plan("a", false, List.of())));
+            kit.restart();
+            audit.withContext(BOB).await(new Audit.Approve());
+            kit.injectFaults();
+            kit.advance(Duration.ofHours(3));
+            kit.stopFaults();
+            kit.advance(Duration.ofHours(3));
+
+            assertThat(audit.withContext(BOB)
+                            .await(Workflow.<Audit, Audit.Plan>awaitResult())
+                            .plan()
+                            .seen())
+                    .hasSize(6)
+                    .containsOnly("ann");
+        });
+    }
+
+    @Test
+    void an_operator_can_repair_a_workflow_whose_check_needs_a_user() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            EntityRef<Audit> audit = kit.entity(Audit.class, "w");
+            audit.withContext(ANN).await(Workflow.start(new Audit.Plan("a", false, List.of())));
+
+            assertThatThrownBy(() -> audit.await(Workflow.status())).hasMessage("sign in first");
+            audit.await(Workflow.undo("stuck"));
+            kit.advance(Duration.ofMinutes(1));
+
+            assertThat(audit.await(Workflow.describeRun()).status().phase()).isEqualTo(WorkflowStatus.Phase.UNDONE);
+        }
+    }
+
+    @Test
+    void the_current_context_reaches_only_the_requests_of_its_own_thread() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            EntityRef<Ledger> ledger = kit.entity(Ledger.class, "a");
+            CompletionStage<String> other =
+                    ledger.ask(new Note("first")).thenCompose(reply -> ledger.ask(new Note("second")));
+
+            assertThat(ANN.call(() -> ledger.await(new Note("third")))).isEqualTo("ann");
+            assertThat(kit.await(other)).isEqualTo("nobody");
+            assertThat(RequestContext.current().isEmpty()).isTrue();
+        }
+    }
+
+    @Test
+    void the_check_refuses_asks_tells_watches_and_messages_of_another_tenant() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            ledger(kit, "a", ANN).await(new Ledger.Claim("acme"));
+            EntityRef<Ledger> foreign = ledger(kit, "a", BOB);
+
+            assertThatThrownBy(() -> foreign.await(new Note("ask")))
+                    .isInstanceOfSatisfying(
+                            RequestRejected.class,
+                            rejected -> assertThat(rejected.code()).contains("forbidden"));
+            foreign.tell(new Note("tell"));
+            Collected<List<String>> watched = kit.collect(foreign.watch(new Ledger.Notes()));
+            ledger(kit, "b", BOB).await(new Ledger.SendAs("a", "other"));
+            kit.settle();
+
+            assertThat(watched.failure()).containsInstanceOf(RequestRejected.class);
+            assertThat(notes(kit, "a")).containsExactly("claimed");
+            assertThat(notes(kit, "b")).containsExactly("another tenant:nobody");
+        }
+    }
+
+    @Test
+    void a_refused_caller_neither_gets_a_stored_reply_nor_uses_up_a_key() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            ledger(kit, "a", ANN).await(new Ledger.Claim("acme"));
+
+            assertThatThrownBy(() -> ledger(kit, "a", BOB).once("k").await(new Note("x")))
+                    .isInstanceOf(RequestRejected.class);
+            assertThat(ledger(kit, "a", ANN).once("k").await(new Note("x"))).isEqualTo("ann");
+            assertThatThrownBy(() -> ledger(kit, "a", BOB).once("k").await(new Note("x")))
+                    .isInstanceOf(RequestForgotten.class);
+        }
+    }
+
+    @Test
+    void a_check_that_throws_fails_only_its_request() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            for (int attempt = 0; attempt < 5; attempt++) {
+                assertThatThrownBy(
+                                () -> ledger(kit, "a", ANN.with("broken", "")).await(new Note("x")))
+                        .isInstanceOf(EntityFailed.class)
+                        .hasMessageContaining("checkRequests");
+            }
+
+            assertThat(ledger(kit, "a", ANN).await(new Note("x"))).isEqualTo("ann");
+        }
+    }
+
+    @Test
+    void watchers_with_different_contexts_get_their_own_replies_beyond_the_limit_of_queries() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            Map<String, Collected<String>> watches = new LinkedHashMap<>();
+            for (int index = 0; index < 1010; index++) {
+                watches.put(
+                        "u" + index,
+                        kit.collect(ledger(kit, "a", RequestContext.of("user", "u" + index))
+                                .watch(new Ledger.WhoAmI())));
+            }
+            watches.put("nobody", kit.collect(kit.entity(Ledger.class, "a").watch(new Ledger.WhoAmI())));
+            kit.advance(Duration.ofSeconds(2));
+
+            watches.forEach((user, replies) -> assertThat(replies.elements()).containsExactly(user));
+        }
+    }
+
+    @Test
+    void feeds_and_consumers_get_only_the_stored_keys() {
+        List<Map<String, String>> consumed = new ArrayList<>();
+        Node.Builder application = application().consumer("copy", Ledger.class, (event, sender) -> {
+            if (event.entityId().equals("a")) {
+                consumed.add(event.context());
+                sender.send(Ledger.class, "copy", new Note("copied"));
+            }
+        });
+        try (ApplicationKit kit = ApplicationKit.of(application, 1)) {
+            ledger(kit, "a", ANN).await(new Note("stored"));
+            kit.settle();
+            kit.restart();
+            Collected<EventWithContext<Noted>> feed = kit.collectValues(
+                    kit.eventsOf(Ledger.class, "a").withContexts().after(0));
+            kit.settle();
+            ledger(kit, "a", BOB).await(new Note("live"));
+            ledger(kit, "a", RequestContext.empty()).await(new Note("plain"));
+            kit.settle();
+
+            assertThat(feed.elements())
+                    .extracting(event -> event.context().asMap())
+                    .containsExactly(Map.of("user", "ann"), Map.of("user", "bob"), Map.of());
+            assertThat(consumed).containsOnly(Map.of("user", "ann"), Map.of("user", "bob"), Map.of());
+            assertThat(notes(kit, "copy")).containsExactly("copied:ann", "copied:bob", "copied:nobody");
+        }
+    }
+
+    @Test
+    void the_unit_test_kits_pass_the_context_on() {
+        EntityKit<Ledger> kit = EntityKit.of(Ledger::new, "a");
+        List<Map<String, String>> consumed = new ArrayList<>();
+        ConsumerKit<Ledger, Noted> consumer =
+                ConsumerKit.of(Ledger.class, (event, sender) -> consumed.add(event.context()));
+
+        ANN.call(() -> kit.ask(new Ledger.Spread("b")));
+        consumer.read(kit);
+
+        assertThat(kit.sent()).hasSize(5).extracting(Sent::context).containsOnly(ANN);
+        assertThat(kit.eventsWithContexts())
+                .extracting(EventWithContext::context)
+                .containsExactly(RequestContext.of("user", "ann"));
+        assertThat(consumed).containsExactly(Map.of("user", "ann"));
+    }
+}
