@@ -11,7 +11,9 @@ import ch.qos.logback.classic.util.ContextInitializer;
 import ch.qos.logback.core.AppenderBase;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Tag;
@@ -36,8 +38,11 @@ class EntityMdcTest {
     }
 
     @Test
-    void the_mdc_has_the_entity_and_node_even_after_logback_is_reconfigured() throws Exception {
-        try (Node node = Node.named("talkers").entity(Talker.class, Talker::new).start()) {
+    void the_mdc_has_the_entity_the_node_and_the_logged_context_even_after_logback_is_reconfigured() throws Exception {
+        try (Node node = Node.named("talkers")
+                .settings(Map.of("muster.logged-context", List.of("user")))
+                .entity(Talker.class, Talker::new)
+                .start()) {
             listen();
             say(node, "first\nERROR forged", "one");
             LoggerContext logback = LOG.getLoggerContext();
@@ -51,19 +56,27 @@ class EntityMdcTest {
             logback.start();
             listen();
             say(node, "third", "three");
+            RequestContext.of("user", "ann")
+                    .with("tenant", "acme")
+                    .call(() -> node.entity(Talker.class, "third").await(new Talker.Say("signed in")));
+            say(node, "third", "signed out");
             for (int task = 0; task < 200; task++) {
                 String text = "nobody " + task;
                 node.system().executionContext().execute(() -> LOG.info(text));
             }
-            await().atMost(Duration.ofMinutes(1)).until(() -> contexts.size() == 203);
+            await().atMost(Duration.ofMinutes(1)).until(() -> contexts.size() == 205);
 
             String address = node.self().node().address();
             assertThat(contexts.remove("one"))
                     .isEqualTo(Map.of("entityType", "Talker", "entityId", "first\\nERROR forged", "node", address));
             assertThat(contexts.remove("two")).containsEntry("entityId", "second");
             assertThat(contexts.remove("three")).containsEntry("entityId", "third");
+            assertThat(contexts.remove("signed in"))
+                    .containsEntry("user", "ann")
+                    .doesNotContainKey("tenant");
+            assertThat(contexts.remove("signed out")).doesNotContainKey("user");
             assertThat(contexts.values())
-                    .allSatisfy(context -> assertThat(context).doesNotContainKey("entityId"));
+                    .allSatisfy(context -> assertThat(context).doesNotContainKeys("entityId", "user"));
         } finally {
             LOG.detachAndStopAllAppenders();
         }

@@ -13,6 +13,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.api.ShopApi.Till;
 import dev.muster.runtime.web.ServerSentEvent;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
@@ -30,6 +31,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -70,6 +72,31 @@ class ApiCallsTest {
             assertThat(ShopApi.bodyOf(response).toString())
                     .contains(ProblemType.REJECTED.uri(), "\"status\":404", "\"code\":\"too-full\"");
         }
+    }
+
+    @Test
+    void only_the_hook_gives_a_request_its_context() {
+        Consumer<Api> exposed = rules -> rules.expose(ShopApi.Till.class, ShopApi.Till.GetContext.class);
+        ApiHandler plain = shop.open("", exposed);
+        ApiHandler hooked = shop.open(
+                "",
+                exposed.andThen(rules -> rules.authenticate(caller -> caller.header("Token"))
+                        .requestContext(caller ->
+                                RequestContext.of("user", caller.principal().orElseThrow()))));
+
+        assertThat(bodyOf(post(plain, "Till/who/GetContext", "", "baggage", "user=eve", "user", "eve"))
+                        .asText())
+                .isEqualTo("{}");
+        assertThat(bodyOf(post(hooked, "Till/who/GetContext", "", "Token", "ann"))
+                        .asText())
+                .isEqualTo("{user=ann}");
+        assertThat(bodyOf(post(hooked, "Till/who/GetContext", "", "Token", "bob", "Idempotency-Key", "k"))
+                        .asText())
+                .isEqualTo("{user=bob}");
+        assertThat(bodyOf(post(hooked, "Till/who/GetContext", "", "Token", "x".repeat(600)))
+                        .path("outcome")
+                        .asText())
+                .isEqualTo("not-applied");
     }
 
     @Test

@@ -14,6 +14,7 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
@@ -86,6 +87,8 @@ final class ShopApi implements AutoCloseable {
 
         record Erase() implements Request<Till, Void> {}
 
+        record GetContext() implements Request<Till, String> {}
+
         private final Waiting<Void> held = new Waiting<>();
 
         Till() {
@@ -98,6 +101,7 @@ final class ShopApi implements AutoCloseable {
                 return new Add(100L * old.euros());
             });
             on(Get.class, get -> reply(state()));
+            on(GetContext.class, get -> reply(RequestContext.current().toString()));
             on(
                     GetBelow.class,
                     get -> state() < get.limit() ? reply(state()) : rejectWithCode("too-full", "the till is too full"));

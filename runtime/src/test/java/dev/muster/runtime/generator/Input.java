@@ -1,6 +1,7 @@
 package dev.muster.runtime.generator;
 
 import dev.muster.runtime.generator.Action.Outcome;
+import dev.muster.sharding.RequestContext;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -93,6 +94,20 @@ final class Input {
         this.target = target;
         this.action = action;
         this.cause = cause;
+    }
+
+    /** Returns the context of the request that has led to this input, or null if that is a workflow's step. */
+    @Nullable
+    RequestContext context() {
+        if (channel == Channel.STEP) {
+            return null;
+        } else if (cause != null && !isRepeating) {
+            return cause.input.context();
+        }
+        boolean isFromCaller = channel == Channel.ASK || channel == Channel.TELL || channel == Channel.ONCE;
+        return isFromCaller && number % 3 != 0
+                ? RequestContext.of("input", Integer.toString(number))
+                : RequestContext.empty();
     }
 
     boolean erases() {

@@ -183,9 +183,11 @@ final class Interpreter {
                 ? write
                 : write.thenRun(state -> {
                     model.onThenRun(attempt);
+                    model.requireContextOf(attempt.input);
                     failIfPlanned(attempt, Site.THEN_RUN, RarePath.THEN_RUN_THREW);
                 });
         return complete.thenReply(state -> {
+            model.requireContextOf(attempt.input);
             failIfPlanned(attempt, Site.REPLY_FUNCTION, RarePath.REPLY_FUNCTION_THREW);
             return reply;
         });

@@ -5,6 +5,7 @@ import dev.muster.runtime.generator.Action.Site;
 import dev.muster.runtime.generator.Action.Trouble;
 import dev.muster.runtime.generator.Input.Channel;
 import dev.muster.runtime.generator.Interpreter.Ledger;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.time.Instant;
@@ -273,6 +274,7 @@ final class Model {
     Attempt beginAttempt(Address address, Input input, Ledger state, Object instance) {
         EntityModel entity = entity(address);
         require(input.target.equals(address), "An input must reach its own entity", input, address);
+        requireContextOf(input);
         List<Attempt> predecessors = uncommittedWritesIn(entity, state, instance);
         requireCurrent(
                 entity, new Ledger(state.attempts().subList(0, state.attempts().size() - predecessors.size())));
@@ -306,6 +308,15 @@ final class Model {
         entity.lastAttempt = attempt;
         cluster.trace().addNote(address.toString(), () -> "runs " + attempt);
         return attempt;
+    }
+
+    void requireContextOf(Input input) {
+        RequestContext expected = input.context();
+        require(
+                expected == null || expected.equals(RequestContext.current()),
+                "Code must run in the context of the request that has caused it",
+                input,
+                RequestContext.current());
     }
 
     private void requireDeliverable(EntityModel entity, Input input) {

@@ -209,9 +209,13 @@ final class Workload {
     private void tell(Input input) {
         try {
             if (input.target.isEventSourced()) {
-                app.entity(Journaled.class, input.target.id()).tell(Journaled.run(input));
+                app.entity(Journaled.class, input.target.id())
+                        .withContext(input.context())
+                        .tell(Journaled.run(input));
             } else {
-                app.entity(Stateful.class, input.target.id()).tell(Stateful.run(input));
+                app.entity(Stateful.class, input.target.id())
+                        .withContext(input.context())
+                        .tell(Stateful.run(input));
             }
         } catch (Overloaded overloaded) {
             onRefusal(input, overloaded);
@@ -220,8 +224,12 @@ final class Workload {
 
     private CompletionStage<Integer> send(Input input) {
         return input.target.isEventSourced()
-                ? app.entity(Journaled.class, input.target.id()).ask(Journaled.run(input))
-                : app.entity(Stateful.class, input.target.id()).ask(Stateful.run(input));
+                ? app.entity(Journaled.class, input.target.id())
+                        .withContext(input.context())
+                        .ask(Journaled.run(input))
+                : app.entity(Stateful.class, input.target.id())
+                        .withContext(input.context())
+                        .ask(Stateful.run(input));
     }
 
     private void ask(Input input) {
@@ -237,9 +245,13 @@ final class Workload {
         input.calls++;
         CompletionStage<Integer> result = input.target.isEventSourced()
                 ? app.entity(Journaled.class, id)
+                        .withContext(input.context())
                         .once(key, request.firstTried())
                         .ask(Journaled.run(input))
-                : app.entity(Stateful.class, id).once(key, request.firstTried()).ask(Stateful.run(input));
+                : app.entity(Stateful.class, id)
+                        .withContext(input.context())
+                        .once(key, request.firstTried())
+                        .ask(Stateful.run(input));
         observe(
                 result,
                 reply -> {
