@@ -81,6 +81,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.21.6</jackson.version>
+    <jackson3.version>3.1.8</jackson3.version>
     <jna.version>5.17.0</jna.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
@@ -98,6 +99,7 @@
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.62.0</playwright.version>
     <postgresql.version>42.7.15</postgresql.version>
+    <protobuf.version>4.36.2</protobuf.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
     <scala.binary.version>2.13</scala.binary.version>
     <scala.version>2.13.18</scala.version>

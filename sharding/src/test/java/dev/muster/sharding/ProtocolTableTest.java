@@ -137,9 +137,9 @@ class ProtocolTableTest {
     }
 
     public static final class Keyed extends Entity<Keyed> {
-        public record Point(int x) {}
+        
 
-        public record Look() implements Request<Keyed, Map<Point, String>> {}
+        public record Look() implements Request<Keyed, Map<Double, String>> {}
 
         public Keyed() {
             on(Look.class, run -> reply(Map.of()));

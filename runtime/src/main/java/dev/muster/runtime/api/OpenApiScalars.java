@@ -101,7 +101,8 @@ final class OpenApiScalars {
             case CHARACTER -> matching("[\\u0000-\\uFFFF]");
             case STRING -> ofType("string");
             case UUID -> ofType("string").put("format", "uuid");
-            case BYTES -> ofType("string").put("format", "byte").put("contentEncoding", "base64");
+            case JSON -> JsonNodeFactory.instance.objectNode().put("description", "Any JSON value.");
+case BYTES -> ofType("string").put("format", "byte").put("contentEncoding", "base64");
         };
     }
 

@@ -127,7 +127,7 @@ final class OpenApiSchemas {
     }
 
     private static boolean hasEntryLimit(ValueShape key) {
-        return !(key instanceof Scalar) && !(key instanceof ValueShape.Enumeration);
+        return (key == Scalar.JSON || !(key instanceof Scalar)) && !(key instanceof ValueShape.Enumeration);
     }
 
     private ObjectNode convertProperties(Map<String, Property> properties, boolean isInput) {

@@ -91,7 +91,11 @@ record ContentComparison<P>(P before, P after, P beforeAgain) {
             map.forEach((key, element) -> entries.put(contentOf(key), contentOf(element)));
             return entries;
         }
-        List<@Nullable Object> parts = new ArrayList<>();
+        Object converted = RecordValues.findConverted(value);
+if (converted != null) {
+return contentOf(converted);
+}
+List<@Nullable Object> parts = new ArrayList<>();
         if (value instanceof Collection<?> elements) {
             elements.forEach(element -> parts.add(contentOf(element)));
         } else if (value instanceof Map.Entry<?, ?> entry) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -82,33 +83,37 @@ public final class CanonicalEncoding {
 
     /** Walks a value and its ordinary encoding side by side. */
     private static JsonNode normalize(@Nullable Object value, JsonNode encoded) {
-        if (value == null || !encoded.isContainerNode()) {
-            return encoded;
-        } else if (value instanceof Optional<?> optional) {
-            return normalize(optional.orElse(null), encoded);
-        } else if (KotlinValueClass.isValueClass(value.getClass())) {
-            return normalize(KotlinValueClass.of(value.getClass()).unwrap(value), encoded);
-        } else if (value instanceof Map<?, ?> map) {
+        Converter converter = value == null ? null : Converters.findForValue(value);
+if (value != null && converter != null) {
+Object supported = converter.toCanonical(value);
+return supported instanceof String text && encoded.isTextual() ? TextNode.valueOf(text) : normalize(supported, encoded);
+} else if (value instanceof Optional<?> optional) {
+return normalize(optional.orElse(null), encoded);
+} else if (value == null || !encoded.isContainerNode()) {
+return encoded;
+} else if (value instanceof Map<?, ?> map && encoded.isArray()) {
+return normalizeElements(MapEntries.listOf(map), true, encoded);
+} else if (value instanceof Map<?, ?> map) {
             SortedMap<String, JsonNode> entries = new TreeMap<>();
             Iterator<?> values = map.values().iterator();
             encoded.properties()
                     .forEach(entry -> entries.put(entry.getKey(), normalize(values.next(), entry.getValue())));
             return WireCodec.MAPPER.createObjectNode().setAll(entries);
         } else if (value instanceof Object[] array) {
-            return normalizeElements(Arrays.asList(array), encoded);
+            return normalizeElements(Arrays.asList(array), false, encoded);
         } else if (value instanceof Collection<?> elements) {
-            return normalizeElements(elements, encoded);
+            return normalizeElements(elements, elements instanceof Set<?>, encoded);
         }
         // This test comes last because Kotlin's empty collections are Kotlin objects, and so are record-like too.
         return Component.isRecordLike(value.getClass()) ? normalizeRecord(value, encoded) : encoded;
     }
 
-    private static ArrayNode normalizeElements(Collection<?> elements, JsonNode encoded) {
+    private static ArrayNode normalizeElements(Collection<?> elements, boolean isUnordered, JsonNode encoded) {
         List<JsonNode> nodes = new ArrayList<>();
         for (Object element : elements) {
             nodes.add(normalize(element, encoded.get(nodes.size())));
         }
-        if (!(elements instanceof Set<?>)) {
+        if (!isUnordered) {
             return WireCodec.MAPPER.createArrayNode().addAll(nodes);
         }
         return WireCodec.MAPPER
@@ -144,13 +149,13 @@ public final class CanonicalEncoding {
     private static boolean isDecoderDefault(Object record, int index, @Nullable Object value, JsonNode encoded) {
         Class<?> type = record.getClass();
         Component component = Component.listOf(type).get(index);
-        if (type.isRecord() || !KotlinClass.of(type).hasDefault(index)) {
+        if (type.isRecord() || !RecordLikeClass.of(type).hasDefault(index)) {
             return component.presence() != Presence.REQUIRED
                     && (encoded.isNull()
                             || Objects.equals(
                                     value,
-                                    KotlinClass.defaultValueOf(component.field().getType())));
+                                    KotlinClass.defaultValueOf(component.type())));
         }
-        return KotlinClass.of(type).isDefault(record, index);
+        return RecordLikeClass.of(type).isDefault(record, index);
     }
 }

@@ -80,7 +80,7 @@ final class ChangeDetector extends DelegatingDeserializer {
     public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
         TokenBuffer stored = context.bufferAsCopyOfValue(in);
         Object decoded = super.deserialize(stored.asParserOnFirstToken(), context);
-        if (decoded != null && !isSame(context.readTree(stored.asParserOnFirstToken()), decoded)) {
+        if (decoded != null && !isSame(WireCodec.readTree(stored.asParserOnFirstToken(), context), decoded)) {
             Objects.requireNonNull(Decoded.of(context))
                     .addChange("a value changes when it is read as "
                             + decoded.getClass().getSimpleName());

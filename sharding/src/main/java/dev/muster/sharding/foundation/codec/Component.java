@@ -1,12 +1,15 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.Objects;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.foundation.codec.KotlinMetadata.Kind;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
+import java.lang.reflect.Member;
 import java.lang.reflect.Method;
+import java.lang.reflect.Type;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -15,19 +18,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One serialized field of a record-like class: a component of a Java record, or a constructor property of a Kotlin data
- * class. A Kotlin object is record-like and has no components.
+ * One serialized field of a record-like class: a component of a Java record, a constructor property of a Kotlin data
+ * class, or a property of a bean. A Kotlin object is record-like and has no components.
  *
- * @param accessor the accessor of a record component; null for Kotlin, where the field is read directly
+ * @param reader the accessor, getter or field from which the value is read; always the field for Kotlin
  * @param explicitName the name given with {@link Wire}; empty if there is none
  */
-record Component(Field field, @Nullable Method accessor, String explicitName, Presence presence) {
+record Component(Class<?> owner, String name, Member reader, String explicitName, Presence presence) {
     private static final ClassValue<List<Component>> CACHE = new ClassValue<>() {
         @Override
         protected List<Component> computeValue(Class<?> type) {
             return type.isRecord()
                     ? readRecordComponents(type)
-                    : KotlinClass.of(type).components();
+                    : RecordLikeClass.of(type).components();
         }
     };
 
@@ -54,10 +57,9 @@ record Component(Field field, @Nullable Method accessor, String explicitName, Pr
         }
     }
 
-    /** Returns whether a class is a record, a Kotlin data class or a Kotlin object. */
+    /** Returns whether a class is a record, a Kotlin data class, a Kotlin object or a bean. */
     static boolean isRecordLike(Class<?> type) {
-        Kind kind = KotlinMetadata.of(type).kind();
-        return type.isRecord() || kind == Kind.DATA_CLASS || kind == Kind.OBJECT;
+        return type.isRecord() || KotlinClass.isDataClassOrObject(type) || BeanClass.isBean(type);
     }
 
     /**
@@ -69,31 +71,38 @@ record Component(Field field, @Nullable Method accessor, String explicitName, Pr
         return CACHE.get(type);
     }
 
-    String name() {
-        return field.getName();
-    }
+    Class<?> type() {
+return reader instanceof Method getter ? getter.getReturnType() : ((Field) reader).getType();
+}
+
+/** Returns null if the value is read from a field. */
+@Nullable Method accessor() {
+return reader instanceof Method getter ? getter : null;
+}
 
     String ownerName() {
-        return WireNames.displayName(field.getDeclaringClass());
+        return WireNames.displayName(owner);
     }
 
-    /** Returns the component's type, with the type arguments of {@code owner} filled in. */
-    JavaType resolveType(JavaType owner) {
+    /** Returns the component's type, with the type arguments of {@code ownerType} filled in. */
+JavaType resolveType(JavaType ownerType) {
+Type generic = reader instanceof Method getter ? getter.getGenericReturnType() : ((Field) reader).getGenericType();
+JavaType declaring = Objects.requireNonNullElse(ownerType.findSuperType(reader.getDeclaringClass()), ownerType);
         // Unlike the shared factory, this one caches generic types, which matters when a snapshot is compared.
-        return Mappers.of(owner).wire().getTypeFactory().resolveMemberType(field.getGenericType(), owner.getBindings());
+        return Mappers.of(ownerType).wire().getTypeFactory().resolveMemberType(generic, declaring.getBindings());
     }
 
     boolean isMutable() {
-        return !Modifier.isFinal(field.getModifiers());
+        return !owner.isRecord() && (BeanClass.isBean(owner) || !Modifier.isFinal(reader.getModifiers()));
     }
 
     @Nullable
-    Object readValue(Object owner) {
+    Object readValue(Object instance) {
         try {
-            return accessor == null ? field.get(owner) : accessor.invoke(owner);
+            return reader instanceof Method getter ? getter.invoke(instance) : ((Field) reader).get(instance);
         } catch (ReflectiveOperationException failure) {
             throw new IllegalStateException(
-                    "component " + name() + " of " + WireNames.displayName(owner.getClass()) + " cannot be read",
+                    "component " + name() + " of " + ownerName() + " cannot be read",
                     failure);
         }
     }
@@ -128,11 +137,11 @@ record Component(Field field, @Nullable Method accessor, String explicitName, Pr
             try {
                 accessor.setAccessible(true);
                 components.add(new Component(
-                        type.getDeclaredField(component.getName()),
+                        type, component.getName(),
                         accessor,
                         wire == null ? findExplicitName(type, types, index) : wire.value(), // @JvmRecord
                         Presence.LENIENT));
-            } catch (NoSuchFieldException | InaccessibleObjectException inaccessible) {
+            } catch (InaccessibleObjectException inaccessible) {
                 throw new IllegalArgumentException(
                         WireNames.displayName(type) + " cannot be serialized: " + inaccessible.getMessage(),
                         inaccessible);

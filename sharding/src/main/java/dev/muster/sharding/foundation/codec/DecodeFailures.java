@@ -14,8 +14,8 @@ public final class DecodeFailures {
         if (!(failure instanceof UnserializableMessage)) {
             return failure.toString();
         } else if (cause instanceof ValueInstantiationException rejected) {
-            return "the constructor of "
-                    + WireNames.displayName(rejected.getType().getRawClass()) + " threw " + rejected.getCause();
+            Class<?> type = rejected.getType().getRawClass();
+return (Component.isRecordLike(type) ? "the constructor of " : "the conversion of ") + WireNames.displayName(type) + " threw " + rejected.getCause();
         } else if (cause instanceof JsonProcessingException) {
             Throwable origin = cause.getCause() == null ? cause : cause.getCause();
             return "a value does not fit its declared type ("

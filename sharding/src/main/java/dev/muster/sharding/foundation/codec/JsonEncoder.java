@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
@@ -16,6 +17,7 @@ import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import com.fasterxml.jackson.databind.ser.ResolvableSerializer;
+import com.fasterxml.jackson.databind.ser.std.SerializableSerializer;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.ValueShape.Union;
 import java.io.ByteArrayOutputStream;
@@ -51,7 +53,10 @@ public final class JsonEncoder {
     private static final List<Object> EMPTY_OPTIONALS =
             List.of(Optional.empty(), OptionalInt.empty(), OptionalLong.empty(), OptionalDouble.empty());
 
-    private static final SimpleModule UNDECLARED = createModule(new Modifier(true, false));
+    /** Such values are never read back, so a tree may contain any kind of node. */
+    private static final SimpleModule UNDECLARED =
+            createModule(new Modifier(true, false)).addSerializer(JsonNode.class, SerializableSerializer.instance);
+
     private static final SimpleModule DECLARED = createModule(new Modifier(false, false));
     private static final SimpleModule DECLARED_WITHOUT_NULLS = createModule(new Modifier(false, true));
 
@@ -126,21 +131,20 @@ public final class JsonEncoder {
         public List<BeanPropertyWriter> changeProperties(
                 SerializationConfig config, BeanDescription description, List<BeanPropertyWriter> properties) {
             if (omitsNulls && Component.isRecordLike(description.getBeanClass())) {
-                properties.replaceAll(property -> hasDefault(description.getBeanClass(), property.getName())
-                        ? property
-                        : new NullOmittingWriter(property));
+                properties.replaceAll(property ->
+                        new NullOmittingWriter(property, findDefault(description.getBeanClass(), property.getName())));
             }
             return properties;
         }
 
-        /** Omitting a Kotlin property with a default would select the default instead of null. */
-        private static boolean hasDefault(Class<?> type, String wireName) {
+        /** Returns the index of a component that has a default, or -1. */
+        private static int findDefault(Class<?> type, String wireName) {
             List<Component> components = Component.listOf(type);
-            return !type.isRecord()
-                    && IntStream.range(0, components.size())
-                            .anyMatch(index ->
-                                    WireNames.nameOf(components.get(index)).equals(wireName)
-                                            && KotlinClass.of(type).hasDefault(index));
+            return IntStream.range(0, type.isRecord() ? 0 : components.size())
+                    .filter(index -> WireNames.nameOf(components.get(index)).equals(wireName)
+                            && RecordLikeClass.of(type).hasDefault(index))
+                    .findFirst()
+                    .orElse(-1);
         }
     }
 
@@ -235,15 +239,25 @@ public final class JsonEncoder {
     private static final class NullOmittingWriter extends BeanPropertyWriter {
         private static final long serialVersionUID = 1L;
 
-        NullOmittingWriter(BeanPropertyWriter original) {
+        private final int defaultIndex;
+
+        NullOmittingWriter(BeanPropertyWriter original, int defaultIndex) {
             super(original);
+            this.defaultIndex = defaultIndex;
         }
 
         @Override
         public void serializeAsField(Object owner, JsonGenerator json, SerializerProvider provider) throws Exception {
-            if (!isWrittenAsNull(get(owner))) {
+            if (!isWrittenAsNull(get(owner)) || selectsOtherDefault(owner)) {
                 super.serializeAsField(owner, json, provider);
             }
+        }
+
+        /** Omitting a component would select its default instead of null. A Kotlin default may depend on the release. */
+        private boolean selectsOtherDefault(Object owner) {
+            Class<?> type = owner.getClass();
+            return defaultIndex >= 0
+                    && !(BeanClass.isBean(type) && BeanClass.of(type).isDefault(owner, defaultIndex));
         }
 
         private static boolean isWrittenAsNull(@Nullable Object value) {

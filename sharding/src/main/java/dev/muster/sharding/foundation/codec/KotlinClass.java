@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Reflective access to a Kotlin data class or object. It verifies that the constructor properties hold all of the
  * class's state, and creates instances from them. Thread safe.
  */
-final class KotlinClass {
+final class KotlinClass implements RecordLikeClass {
     private static final String CONSTRUCTOR_MARKER = "kotlin.jvm.internal.DefaultConstructorMarker";
 
     private static final ClassValue<KotlinClass> CACHE = new ClassValue<>() {
@@ -70,8 +70,7 @@ final class KotlinClass {
         List<Component> all = new ArrayList<>();
         for (int index = 0; index < types.length; index++) {
             String explicitName = Component.findExplicitName(type, types, index);
-            all.add(new Component(
-                    fields.get(index), null, explicitName, presenceOf(parameters.get(index), types[index])));
+            all.add(new Component(type, fields.get(index).getName(), fields.get(index), explicitName, presenceOf(parameters.get(index), types[index])));
         }
         this.components = List.copyOf(all);
         requireNoOtherState(isObject);
@@ -94,7 +93,8 @@ final class KotlinClass {
     }
 
     static boolean isDataClassOrObject(Class<?> type) {
-        return !type.isRecord() && Component.isRecordLike(type);
+        Kind kind = KotlinMetadata.of(type).kind();
+return !type.isRecord() && (kind == Kind.DATA_CLASS || kind == Kind.OBJECT);
     }
 
     /** Whether a class is {@code kotlin.Unit}, which is encoded like {@code Void}. */
@@ -102,21 +102,18 @@ final class KotlinClass {
         return type.getName().equals("kotlin.Unit");
     }
 
-    List<Component> components() {
+    @Override
+public List<Component> components() {
         return components;
     }
 
-    boolean hasDefault(int index) {
+    @Override
+public boolean hasDefault(int index) {
         return parameters.get(index).hasDefault();
     }
 
-    /**
-     * Creates an instance, or returns the object.
-     *
-     * @param arguments one for each component
-     * @param omitted the indexes of components that take their default; their arguments are ignored
-     */
-    Object create(@Nullable Object[] arguments, BitSet omitted) throws ReflectiveOperationException {
+    @Override
+public Object create(@Nullable Object[] arguments, BitSet omitted) throws ReflectiveOperationException {
         if (instance != null) {
             return instance.get(null);
         }
@@ -131,7 +128,7 @@ final class KotlinClass {
         int[] masks = new int[maskCount()];
         for (int index = omitted.nextSetBit(0); index >= 0; index = omitted.nextSetBit(index + 1)) {
             masks[index / Integer.SIZE] |= 1 << (index % Integer.SIZE);
-            all[index] = defaultValueOf(components.get(index).field().getType());
+            all[index] = defaultValueOf(components.get(index).type());
         }
         for (int mask = 0; mask < masks.length; mask++) {
             all[arguments.length + mask] = masks[mask];
@@ -139,18 +136,7 @@ final class KotlinClass {
         return constructor.newInstance(all);
     }
 
-    /** Returns whether a property that has a default would get its present value if it were omitted. */
-    boolean isDefault(Object owner, int index) {
-        @Nullable Object[] arguments = new Object[components.size()];
-        Arrays.setAll(arguments, other -> components.get(other).readValue(owner));
-        BitSet omitted = new BitSet();
-        omitted.set(index);
-        try {
-            return Objects.deepEquals(arguments[index], components.get(index).readValue(create(arguments, omitted)));
-        } catch (ReflectiveOperationException rejectedByConstructor) {
-            return false;
-        }
-    }
+    
 
     /** The value of an uninitialized field of a type: null, 0 or false. */
     static @Nullable Object defaultValueOf(Class<?> type) {
@@ -176,7 +162,7 @@ final class KotlinClass {
                     + "it is a Map.Entry or a Number, whose properties are not written; remove that supertype");
         }
         for (Component component : components) {
-            if (Modifier.isTransient(component.field().getModifiers())) {
+            if (Modifier.isTransient(component.reader().getModifiers())) {
                 throw new IllegalArgumentException(messagePrefix + "the constructor property " + component.name()
                         + " is @Transient, but all constructor properties are stored; move it to the class body");
             }

@@ -88,7 +88,7 @@ public final class KotlinInitBlocks {
         if (value == null) {
             return;
         } else if (KotlinValueClass.isValueClass(value.getClass())) {
-            visitUnboxed(value.getClass(), KotlinValueClass.of(value.getClass()).unwrap(value));
+            visitUnboxed(value.getClass(), KotlinValueClass.of(value.getClass()).toSupported(value));
         } else if (value instanceof Optional<?> optional) {
             visit(optional.orElse(null));
         } else if (value instanceof Object[] array) {
@@ -120,7 +120,7 @@ public final class KotlinInitBlocks {
     private static String keyText(Object key) {
         return String.valueOf(
                 KotlinValueClass.isValueClass(key.getClass())
-                        ? KotlinValueClass.of(key.getClass()).unwrap(key)
+                        ? KotlinValueClass.of(key.getClass()).toSupported(key)
                         : key);
     }
 

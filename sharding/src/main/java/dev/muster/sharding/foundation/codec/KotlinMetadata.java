@@ -109,8 +109,8 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
                 return new KotlinMetadata(Kind.OTHER, List.of(), List.of());
             }
             ByteArrayInputStream in = new ByteArrayInputStream(data.substring(1).getBytes(StandardCharsets.ISO_8859_1));
-            ProtobufMessage.skipDelimited(in);
-            return parse(ProtobufMessage.parse(in), (String[]) readAnnotationElement(annotation, "d2"));
+            KotlinMetadataMessage.skipDelimited(in);
+            return parse(KotlinMetadataMessage.parse(in), (String[]) readAnnotationElement(annotation, "d2"));
         } catch (IOException | ReflectiveOperationException | IndexOutOfBoundsException unreadable) {
             throw new IllegalArgumentException(
                     "Failed to read the Kotlin metadata of " + type.getName() + "; annotate the class with @JvmRecord",
@@ -123,11 +123,11 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
         return annotation.annotationType().getMethod(name).invoke(annotation);
     }
 
-    private static KotlinMetadata parse(ProtobufMessage type, String[] strings) throws IOException {
+    private static KotlinMetadata parse(KotlinMetadataMessage type, String[] strings) throws IOException {
         List<Parameter> parameters = new ArrayList<>();
-        for (ProtobufMessage constructor : type.readMessages(CLASS_CONSTRUCTOR)) {
+        for (KotlinMetadataMessage constructor : type.readMessages(CLASS_CONSTRUCTOR)) {
             if ((constructor.readInt(CONSTRUCTOR_FLAGS) & IS_SECONDARY_CONSTRUCTOR) == 0) {
-                for (ProtobufMessage parameter : constructor.readMessages(CONSTRUCTOR_PARAMETER)) {
+                for (KotlinMetadataMessage parameter : constructor.readMessages(CONSTRUCTOR_PARAMETER)) {
                     parameters.add(parseParameter(parameter, type, strings));
                 }
             }
@@ -152,9 +152,9 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
         return (flags & MODALITY_MASK) == MODALITY_SEALED && classKind != CLASS_KIND_ENUM ? Kind.SEALED : Kind.OTHER;
     }
 
-    private static Parameter parseParameter(ProtobufMessage parameter, ProtobufMessage owner, String[] strings)
-            throws IOException {
-        ProtobufMessage type = readType(parameter, PARAMETER_TYPE, PARAMETER_TYPE_ID, owner);
+    private static Parameter parseParameter(
+            KotlinMetadataMessage parameter, KotlinMetadataMessage owner, String[] strings) throws IOException {
+        KotlinMetadataMessage type = readType(parameter, PARAMETER_TYPE, PARAMETER_TYPE_ID, owner);
         boolean isClass = type.hasField(TYPE_CLASS_NAME);
         return new Parameter(
                 strings[parameter.readInt(PARAMETER_NAME)],
@@ -165,8 +165,8 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
     }
 
     /** A type is either stored in place or referenced by its index in the class's type table. */
-    private static ProtobufMessage readType(ProtobufMessage message, int typeField, int idField, ProtobufMessage owner)
-            throws IOException {
+    private static KotlinMetadataMessage readType(
+            KotlinMetadataMessage message, int typeField, int idField, KotlinMetadataMessage owner) throws IOException {
         return message.hasField(typeField)
                 ? message.readMessages(typeField).get(0)
                 : owner.readMessages(CLASS_TYPE_TABLE)
@@ -175,9 +175,10 @@ record KotlinMetadata(Kind kind, List<Parameter> parameters, List<String> sealed
                         .get(message.readInt(idField));
     }
 
-    private static Nullability parseNullability(ProtobufMessage type, ProtobufMessage owner) throws IOException {
+    private static Nullability parseNullability(KotlinMetadataMessage type, KotlinMetadataMessage owner)
+            throws IOException {
         List<Nullability> arguments = new ArrayList<>();
-        for (ProtobufMessage argument : type.readMessages(TYPE_ARGUMENT)) {
+        for (KotlinMetadataMessage argument : type.readMessages(TYPE_ARGUMENT)) {
             boolean isStar = !argument.hasField(ARGUMENT_TYPE) && !argument.hasField(ARGUMENT_TYPE_ID);
             arguments.add(
                     isStar

@@ -19,7 +19,7 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Jackson module that supports Kotlin's {@code Unit} and value classes. Jackson encodes data classes and objects
+ * The Jackson module that supports Kotlin's {@code Unit}. Jackson encodes data classes and objects
  * itself, from the fields that {@link WireCodec} selects, so a data class has the same bytes as a record with the same
  * components.
  */
@@ -36,10 +36,7 @@ final class KotlinModule extends SimpleModule {
             @Override
             public @Nullable JsonSerializer<?> findSerializer(
                     SerializationConfig config, JavaType type, BeanDescription description) {
-                if (KotlinClass.isUnit(type.getRawClass())) {
-                    return new UnitSerializer();
-                }
-                return KotlinValueClass.isValueClass(type.getRawClass()) ? new ValueClassSerializer(type) : null;
+                return KotlinClass.isUnit(type.getRawClass()) ? new UnitSerializer() : null;
             }
         });
         context.addDeserializers(new Deserializers.Base() {
@@ -47,21 +44,10 @@ final class KotlinModule extends SimpleModule {
             public @Nullable JsonDeserializer<?> findBeanDeserializer(
                     JavaType type, DeserializationConfig config, BeanDescription description) {
                 Class<?> raw = type.getRawClass();
-                if (KotlinClass.isUnit(raw)) {
-                    return new UnitDeserializer(raw);
-                }
-                return KotlinValueClass.isValueClass(raw) ? new ValueClassDeserializer(type) : null;
+                return KotlinClass.isUnit(raw) ? new UnitDeserializer(raw) : null;
             }
         });
-        context.addKeySerializers(new Serializers.Base() {
-            @Override
-            public @Nullable JsonSerializer<?> findSerializer(
-                    SerializationConfig config, JavaType type, BeanDescription description) {
-                return KotlinValueClass.isValueClass(type.getRawClass()) ? new ValueClassKeySerializer(type) : null;
-            }
-        });
-        context.addKeyDeserializers((type, config, description) ->
-                KotlinValueClass.isValueClass(type.getRawClass()) ? new ValueClassKeyDeserializer(type) : null);
+        
     }
 
     private static final class UnitSerializer extends JsonSerializer<Object> {
@@ -94,69 +80,5 @@ final class KotlinModule extends SimpleModule {
         }
     }
 
-    private static final class ValueClassSerializer extends JsonSerializer<Object> {
-        private final KotlinValueClass valueClass;
-        private final JavaType wrappedType;
-
-        ValueClassSerializer(JavaType type) {
-            this.valueClass = KotlinValueClass.of(type.getRawClass());
-            this.wrappedType = valueClass.wrappedType(type);
-        }
-
-        @Override
-        public void serialize(Object boxed, JsonGenerator out, SerializerProvider provider) throws IOException {
-            Object value = valueClass.unwrap(boxed);
-            if (WireNames.isSealedHierarchy(wrappedType.getRawClass())) {
-                provider.findValueSerializer(value.getClass())
-                        .serializeWithType(value, out, provider, provider.findTypeSerializer(wrappedType));
-            } else {
-                provider.findTypedValueSerializer(wrappedType, true, null).serialize(value, out, provider);
-            }
-        }
-    }
-
-    private static final class ValueClassDeserializer extends JsonDeserializer<Object> {
-        private final KotlinValueClass valueClass;
-        private final JavaType wrappedType;
-
-        ValueClassDeserializer(JavaType type) {
-            this.valueClass = KotlinValueClass.of(type.getRawClass());
-            this.wrappedType = valueClass.wrappedType(type);
-        }
-
-        @Override
-        public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
-            return valueClass.wrap(context.readValue(in, wrappedType));
-        }
-    }
-
-    private static final class ValueClassKeySerializer extends JsonSerializer<Object> {
-        private final KotlinValueClass valueClass;
-
-        ValueClassKeySerializer(JavaType type) {
-            this.valueClass = KotlinValueClass.of(type.getRawClass());
-        }
-
-        @Override
-        public void serialize(Object boxed, JsonGenerator out, SerializerProvider provider) throws IOException {
-            Object key = valueClass.unwrap(boxed);
-            provider.findKeySerializer(key.getClass(), null).serialize(key, out, provider);
-        }
-    }
-
-    private static final class ValueClassKeyDeserializer extends KeyDeserializer {
-        private final KotlinValueClass valueClass;
-        private final JavaType wrappedType;
-
-        ValueClassKeyDeserializer(JavaType type) {
-            this.valueClass = KotlinValueClass.of(type.getRawClass());
-            this.wrappedType = valueClass.wrappedType(type);
-        }
-
-        @Override
-        public Object deserializeKey(String key, DeserializationContext context) throws IOException {
-            return valueClass.wrap(
-                    context.findKeyDeserializer(wrappedType, null).deserializeKey(key, context));
-        }
-    }
+    
 }

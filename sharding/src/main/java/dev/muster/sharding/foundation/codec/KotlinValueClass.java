@@ -13,7 +13,7 @@ import java.util.List;
  * compiler already inlines the value into most properties. This class handles the boxed form, which occurs in lists,
  * map keys and replies. Decoding does not run the {@code init} block in either form.
  */
-record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) {
+record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) implements Converter {
     private static final ClassValue<KotlinValueClass> CACHE = new ClassValue<>() {
         @Override
         protected KotlinValueClass computeValue(Class<?> type) {
@@ -56,11 +56,18 @@ record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) {
                 .ifPresent(inner -> requireSupported(inner, location));
     }
 
-    JavaType wrappedType(JavaType owner) {
+    @Override
+public void requireUsable(String location) {
+requireSupported(valueField.getDeclaringClass(), location);
+}
+
+@Override
+public JavaType supportedType(JavaType owner) {
         return WireCodec.typeFactory().resolveMemberType(valueField.getGenericType(), owner.getBindings());
     }
 
-    Object unwrap(Object boxed) {
+    @Override
+public Object toSupported(Object boxed) {
         try {
             return valueField.get(boxed);
         } catch (IllegalAccessException impossible) {
@@ -68,7 +75,8 @@ record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) {
         }
     }
 
-    Object wrap(Object value) {
+    @Override
+public Object fromSupported(Object value) {
         try {
             return boxConstructor.newInstance(value);
         } catch (ReflectiveOperationException impossible) {

@@ -78,7 +78,7 @@ final class PresenceMarks extends BeanSerializerModifier {
         List<Component> components = Component.isRecordLike(owner) ? Component.listOf(owner) : List.of();
         for (int index = 0; index < components.size(); index++) {
             String name = WireNames.nameOf(components.get(index));
-            int defaultIndex = !owner.isRecord() && KotlinClass.of(owner).hasDefault(index) ? index : -1;
+            int defaultIndex = !owner.isRecord() && RecordLikeClass.of(owner).hasDefault(index) ? index : -1;
             if (defaultIndex >= 0 || isAbsenceNull(components.get(index))) {
                 properties.replaceAll(plain -> plain.getName().equals(name) ? new Marker(plain, defaultIndex) : plain);
             }
@@ -88,7 +88,7 @@ final class PresenceMarks extends BeanSerializerModifier {
 
     /** An empty collection is the usual way to pass nothing, unless the component is declared as nullable. */
     private static boolean isAbsenceNull(Component component) {
-        Class<?> type = component.field().getType();
+        Class<?> type = component.type();
         Method accessor = component.accessor();
         if (!type.isArray() && !Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type)) {
             return !type.isPrimitive();
@@ -114,8 +114,9 @@ final class PresenceMarks extends BeanSerializerModifier {
             return map.isEmpty();
         }
         Class<?> type = value.getClass();
-        if (KotlinValueClass.isValueClass(type)) {
-            return looksEmpty(KotlinValueClass.of(type).unwrap(value));
+        Converter converter = Converters.findForValue(value);
+if (converter != null) {
+return looksEmpty(converter.toSupported(value));
         } else if (Component.isRecordLike(type)) {
             return !KotlinClass.isUnit(type) && Component.listOf(type).isEmpty();
         }
@@ -125,7 +126,7 @@ final class PresenceMarks extends BeanSerializerModifier {
     private static final class Marker extends BeanPropertyWriter {
         private static final long serialVersionUID = 1L;
 
-        /** The index of a Kotlin property that has a default, or -1. */
+        /** The index of a component that has a default, or -1. */
         private final int defaultIndex;
 
         Marker(BeanPropertyWriter plain, int defaultIndex) {
@@ -136,7 +137,7 @@ final class PresenceMarks extends BeanSerializerModifier {
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
             if (looksEmpty(get(owner))
-                    && !(defaultIndex >= 0 && KotlinClass.of(owner.getClass()).isDefault(owner, defaultIndex))) {
+                    && !(defaultIndex >= 0 && RecordLikeClass.of(owner.getClass()).isDefault(owner, defaultIndex))) {
                 out.writeFieldName(getName());
                 ((CBORGenerator) out).writeTag(TAG);
                 serializeAsElement(owner, out, provider);

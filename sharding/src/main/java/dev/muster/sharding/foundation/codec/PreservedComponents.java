@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.function.Function;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
@@ -136,8 +137,8 @@ final class PreservedComponents {
 
     private void continueElements(StoredPart stored, StoredPart next) {
         Map<String, Deque<StoredPart>> successors =
-                groupByContent(next.children().values());
-        groupByContent(stored.children().values()).forEach((content, equal) -> {
+                groupBy(StoredPart::identity, next.children().values());
+        groupBy(StoredPart::identity, stored.children().values()).forEach((content, equal) -> {
             Deque<StoredPart> remaining = successors.getOrDefault(content, new ArrayDeque<>());
             if (!remaining.isEmpty() && remaining.size() < equal.size()) {
                 requireInterchangeable(equal);
@@ -150,9 +151,9 @@ final class PreservedComponents {
         successors.values().forEach(parts -> parts.forEach(part -> gained.add(new Placed(part, null))));
     }
 
-    private static Map<String, Deque<StoredPart>> groupByContent(Iterable<StoredPart> parts) {
+    private static Map<String, Deque<StoredPart>> groupBy(Function<StoredPart, String> key, Iterable<StoredPart> parts) {
         Map<String, Deque<StoredPart>> groups = new LinkedHashMap<>();
-        parts.forEach(part -> groups.computeIfAbsent(part.knownContent(), first -> new ArrayDeque<>())
+        parts.forEach(part -> groups.computeIfAbsent(key.apply(part), first -> new ArrayDeque<>())
                 .add(part));
         return groups;
     }
@@ -182,7 +183,7 @@ final class PreservedComponents {
             formerMaps.put(record.value(), placed.map());
             return false;
         }));
-        Map<String, Deque<StoredPart>> sources = groupByContent(leavers);
+        Map<String, Deque<StoredPart>> sources = groupBy(StoredPart::knownContent, leavers);
         Set<JsonNode> moved = Collections.newSetFromMap(new IdentityHashMap<>());
         List<StoredPart> arrivals = new ArrayList<>();
         for (Placed placed : List.copyOf(gained)) {

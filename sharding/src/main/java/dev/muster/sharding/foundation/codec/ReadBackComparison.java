@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a value with what the decoder has made of its encoding. Records are compared by their components, because
- * their {@code equals} may ignore some, and arrays by their content. The class of a collection may differ. Not thread
+ * their {@code equals} may ignore some, and arrays by their content. A converted value is compared as its supported type. The class of a collection may differ. Not thread
  * safe.
  */
 final class ReadBackComparison {
@@ -57,10 +57,14 @@ final class ReadBackComparison {
         } else if (before.getClass().isArray() && after.getClass().isArray()) {
             return (!(before instanceof Object[]) && Objects.deepEquals(before, after))
                     || isSame(elementsOf(before), elementsOf(after));
-        } else if (before.getClass() == after.getClass() && KotlinValueClass.isValueClass(before.getClass())) {
-            KotlinValueClass valueClass = KotlinValueClass.of(before.getClass());
-            return isSame(valueClass.unwrap(before), valueClass.unwrap(after));
-        } else if (before.getClass() == after.getClass() && Component.isRecordLike(before.getClass())) {
+        }
+Converter converter = Converters.findForValue(before);
+if (converter instanceof JsonNodeConverter json) {
+return json.isSame(before, after);
+} else if (converter != null) {
+Converter other = Converters.findForValue(after);
+return other != null && isSame(converter.toSupported(before), other.toSupported(after));
+} else if (before.getClass() == after.getClass() && Component.isRecordLike(before.getClass())) {
             return hasSameComponents(before, after);
         }
         return isSameScalar(before, after);
@@ -107,9 +111,9 @@ final class ReadBackComparison {
             return hasSameSequence(before.values(), after.values());
         }
         Map<?, ?> byKey = new HashMap<>(after); // A sorted map would throw for a key of another class.
-        return before.entrySet().stream()
-                .allMatch(entry ->
-                        byKey.containsKey(entry.getKey()) && isSame(entry.getValue(), byKey.get(entry.getKey())));
+        return before.keySet().stream().allMatch(byKey::containsKey)
+? before.entrySet().stream().allMatch(entry -> isSame(entry.getValue(), byKey.get(entry.getKey())))
+: hasSameElements(MapEntries.listOf(before), MapEntries.listOf(after)); // Its keys may lack equals.
     }
 
     private boolean hasSameElements(Collection<?> before, Collection<?> after) {

@@ -24,10 +24,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes a record, a Kotlin data class or a Kotlin object, and reports to {@link Decoded} where the bytes differ from
+ * Decodes a record or a {@link RecordLikeClass}, and reports to {@link Decoded} where the bytes differ from
  * it. Only the canonical constructor is used, whatever other methods the class has.
  *
- * <p>A missing component is null, 0, false or an empty optional, unless it is a Kotlin property with a default. A
+ * <p>A missing component is null, 0, false or an empty optional, unless it has a default. A
  * stored null counts as missing for a non-null Kotlin property.
  */
 final class RecordDeserializer extends JsonDeserializer<Object> implements ResolvableDeserializer {
@@ -36,7 +36,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
     private final List<Component> components;
     private final Map<String, Integer> indexByName = new HashMap<>();
 
-    /** Null for a Kotlin class. */
+    /** Null for a {@link RecordLikeClass}. */
     private final @Nullable Constructor<?> constructor;
 
     /** One for each component. Jackson calls {@link #resolve} before it shares this deserializer between threads. */
@@ -57,7 +57,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         try {
             Constructor<?> canonical = type.getRawClass()
                     .getDeclaredConstructor(components.stream()
-                            .map(component -> component.field().getType())
+                            .map(component -> component.type())
                             .toArray(Class<?>[]::new));
             canonical.setAccessible(true);
             return canonical;
@@ -115,9 +115,9 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         BitSet defaulted = fillIn(arguments, isStored, in, context);
         try {
             return constructor == null
-                    ? KotlinClass.of(type.getRawClass()).create(arguments, defaulted)
+                    ? RecordLikeClass.of(type.getRawClass()).create(arguments, defaulted)
                     : constructor.newInstance(arguments);
-        } catch (ReflectiveOperationException | IllegalArgumentException failure) {
+        } catch (ReflectiveOperationException | IllegalArgumentException | IllegalStateException failure) {
             throw context.instantiationException(
                     type.getRawClass(), Objects.requireNonNullElse(failure.getCause(), failure));
         }
@@ -140,7 +140,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             return;
         }
         boolean isMarked = PresenceMarks.isMarked(in);
-        JsonNode value = context.readTree(in);
+        JsonNode value = WireCodec.readTree(in, context);
         if (!name.equals(ValueShape.Union.TYPE_PROPERTY)) {
             report.addIgnored(
                     type.getRawClass(),
@@ -152,7 +152,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         }
     }
 
-    /** Sets the arguments that are null or missing, and returns those that take their Kotlin default instead. */
+    /** Sets the arguments that are null or missing, and returns those that take their default instead. */
     private BitSet fillIn(
             @Nullable Object[] arguments, boolean[] isStored, JsonParser in, DeserializationContext context)
             throws IOException {
@@ -162,7 +162,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                 continue;
             }
             Component component = components.get(index);
-            Class<?> declared = component.field().getType();
+            Class<?> declared = component.type();
             if (component.presence() == Presence.REQUIRED) {
                 throw MismatchedInputException.from(
                         in,
@@ -171,10 +171,10 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                                 + WireNames.displayName(type.getRawClass())
                                 + "; give it a default, or make it nullable");
             }
-            boolean isNullValid = component.presence() == Presence.NULLABLE || OptionalModule.isOptional(declared);
+            boolean isNullValid = component.presence() == Presence.NULLABLE || OptionalModule.isOptional(declared) || (constructor == null && BeanClass.isBean(type.getRawClass()));
             if (constructor == null
                     && !(isStored[index] && isNullValid)
-                    && KotlinClass.of(type.getRawClass()).hasDefault(index)) {
+                    && RecordLikeClass.of(type.getRawClass()).hasDefault(index)) {
                 defaulted.set(index);
             } else {
                 arguments[index] = slots.get(index).deserializer().getNullValue(context);

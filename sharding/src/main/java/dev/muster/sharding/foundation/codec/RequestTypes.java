@@ -61,7 +61,7 @@ final class RequestTypes {
                 || request.getTypeParameters().length != type.getBindings().size()) {
             throw new IllegalArgumentException(WireNames.displayName(request) + " has a handler in " + entityName
                     + " but is not a record without type parameters; every request must be such a record"
-                    + SchemaDescriber.kotlinHint(request));
+                    + SchemaDescriber.recordHint(request));
         }
         JavaType reply = resolveReplyType(type);
         String location = WireNames.displayName(request);
@@ -85,7 +85,7 @@ final class RequestTypes {
         String location = WireNames.displayName(legacy);
         if (!Component.isRecordLike(legacy) || legacy.getTypeParameters().length > 0) {
             throw new IllegalArgumentException(location + ", which " + entityName
-                    + " upcasts, must be a record without type parameters" + SchemaDescriber.kotlinHint(legacy));
+                    + " upcasts, must be a record without type parameters" + SchemaDescriber.recordHint(legacy));
         }
         RequestType current = byClass.get(upcast.current());
         if (current == null) {

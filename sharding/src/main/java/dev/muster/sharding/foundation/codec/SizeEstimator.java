@@ -73,7 +73,7 @@ public final class SizeEstimator {
         } else if (Component.isRecordLike(value.getClass())) {
             return depth == MAX_DEPTH ? MAX_SMALL_BYTES + 1 : estimateRecordBytes(value, depth + 1);
         } else if (KotlinValueClass.isValueClass(value.getClass())) {
-            return estimateBytes(KotlinValueClass.of(value.getClass()).unwrap(value), depth);
+            return estimateBytes(KotlinValueClass.of(value.getClass()).toSupported(value), depth);
         }
         return 0;
     }
@@ -90,7 +90,7 @@ public final class SizeEstimator {
     private static List<Component> findVariableSizeComponents(Class<?> type) {
         List<Component> components = new ArrayList<>();
         for (Component component : Component.listOf(type)) {
-            Class<?> part = component.field().getType();
+            Class<?> part = component.type();
             if (part == String.class
                     || part == Object.class
                     || part == URI.class

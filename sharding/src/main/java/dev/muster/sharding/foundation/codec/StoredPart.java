@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.Objects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
@@ -57,7 +58,14 @@ record StoredPart(ValueShape shape, JsonNode value) {
         }
     }
 
-    /** Returns a text that is equal for two parts exactly if this release reads the same from them. */
+    /** Returns a text by which an element is recognized in a later state: the key of a map entry, or else its content. */
+String identity() {
+return shape instanceof ValueShape.Struct struct && struct.name().equals(ValueShape.Struct.MAP_ENTRY)
+? Objects.requireNonNull(children().get(ValueShape.Struct.MAP_KEY)).knownContent()
+: knownContent();
+}
+
+/** Returns a text that is equal for two parts exactly if this release reads the same from them. */
     String knownContent() {
         if (!(shape instanceof ValueShape.Struct
                 || shape instanceof ValueShape.Dictionary

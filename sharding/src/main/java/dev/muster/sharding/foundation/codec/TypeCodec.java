@@ -177,7 +177,7 @@ public final class TypeCodec {
                         ReadBackComparison.findDifference(value, copy, true).isEmpty())
                 .map(Difference::component)
                 .filter(list -> !HAS_WARNED_OF_ORDER
-                        .get(list.field().getDeclaringClass())
+                        .get(list.owner())
                         .getAndSet(true))
                 .ifPresent(list -> LOG.warn(
                         MutedThreads.NEVER_MUTED,

@@ -68,20 +68,12 @@ public final class TypeProtocol {
         this.requests = new RequestTypes(
                 entityClass, handledRequests, upcasts.requestUpcasts().keySet());
         SchemaDescriber describer = new SchemaDescriber(name);
-        handledRequests.forEach(request -> addRequest(request, describer));
-        upcasts.requestUpcasts()
-                .forEach((legacy, upcast) -> protocolLines.add(requests.addLegacy(legacy, upcast, describer)));
-        upcasts.requestDowncasts().forEach(requests::addDowncast);
         this.isDurable = isDurable(entityClass);
         this.isEventSourced = EventSourcedEntity.class.isAssignableFrom(entityClass);
-        if (process != null) {
-            addState(process.stateType(), describer);
-        } else if (isDurable) {
-            addState(resolveStateType(DurableEntity.class, entityClass), describer);
-        } else if (isEventSourced) {
-            addEvents(entityClass, upcasts.applyVersion(), describer);
-        }
-        addLegacyVersions(upcasts, describer);
+        describer.collectProblems(() -> {
+            addTypes(entityClass, handledRequests, upcasts, describer);
+            return name;
+        });
         this.downcasts = Map.copyOf(upcasts.downcasts());
         downcasts.forEach((current, downcast) -> {
             if (!(current == DurableEntity.class ? states : events).canDecode(downcast.legacy())) {
@@ -525,6 +517,24 @@ public final class TypeProtocol {
         return snapshotSchema;
     }
 
+    private void addTypes(
+            Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts, SchemaDescriber describer) {
+        // An invalid declaration must stop the start even if this type has only scalars.
+        DeclaredConversions unused = Mappers.declarationsFor(entityClass);
+        handledRequests.forEach(request -> addRequest(request, describer));
+        upcasts.requestUpcasts()
+                .forEach((legacy, upcast) -> protocolLines.add(requests.addLegacy(legacy, upcast, describer)));
+        upcasts.requestDowncasts().forEach(requests::addDowncast);
+        if (process != null) {
+            addState(process.stateType(), describer);
+        } else if (isDurable) {
+            addState(resolveStateType(DurableEntity.class, entityClass), describer);
+        } else if (isEventSourced) {
+            addEvents(entityClass, upcasts.applyVersion(), describer);
+        }
+        addLegacyVersions(upcasts, describer);
+    }
+
     private void addRequest(Class<?> request, SchemaDescriber describer) {
         protocolLines.add(requests.add(request, describer));
         if (SchemaDescriber.isDeeplyImmutable(
@@ -542,12 +552,13 @@ public final class TypeProtocol {
                 (legacy, upcast) -> {
                     JavaType type = WireCodec.typeFactory().constructType(legacy);
                     events.addLegacy(WireNames.nameOf(legacy), type, upcast);
-                    addLegacyLine("event " + WireNames.nameOf(legacy), type, describer);
+                    addLegacyLine(
+                            "event " + WireNames.nameOf(legacy), type, EventEnvelope.storedTypeOf(type), describer);
                 },
                 (legacy, upcast) -> {
                     JavaType type = WireCodec.typeFactory().constructType(legacy);
                     states.addLegacy(name, type, upcast);
-                    addLegacyLine("state", type, describer);
+                    addLegacyLine("state", type, type, describer);
                     if (Component.isRecordLike(legacy)) {
                         describer.recordDeclaredChange(
                                 EntitySchema.legacyStateRecordName(withVersion(name, type)), legacy);
@@ -565,11 +576,11 @@ public final class TypeProtocol {
         return WireCodec.typeFactory().constructType(entityClass).findTypeParameters(baseClass)[1];
     }
 
-    private void addLegacyLine(String subject, JavaType type, SchemaDescriber describer) {
+    private void addLegacyLine(String subject, JavaType type, JavaType stored, SchemaDescriber describer) {
         String location = "the earlier form " + WireNames.displayName(type.getRawClass());
-        String description = Component.isRecordLike(type.getRawClass())
-                ? describer.describeComponents(type, location)
-                : " " + describer.describe(type, location);
+        String description = Component.isRecordLike(stored.getRawClass())
+                ? describer.describeComponents(stored, location)
+                : " " + describer.describe(stored, location);
         protocolLines.add(withVersion(name + " earlier " + subject, type) + description);
     }
 
@@ -581,14 +592,15 @@ public final class TypeProtocol {
         JavaType[] parameters =
                 WireCodec.typeFactory().constructType(entityClass).findTypeParameters(EventSourcedEntity.class);
         for (Class<?> event : WireNames.leafSubtypes(parameters[2].getRawClass())) {
-            if (!Component.isRecordLike(event) || event.getTypeParameters().length > 0) {
+            if (!(Component.isRecordLike(event) || EventEnvelope.appliesTo(event))
+                    || event.getTypeParameters().length > 0) {
                 throw new IllegalArgumentException("the event " + WireNames.displayName(event) + " of " + name
-                        + " must be a record without type parameters" + SchemaDescriber.kotlinHint(event));
+                        + " must be a record without type parameters" + SchemaDescriber.recordHint(event));
             }
             JavaType type = WireCodec.typeFactory().constructType(event);
             events.addCurrent(WireNames.nameOf(event), type);
             protocolLines.add(withVersion(name + " event " + WireNames.nameOf(event), type)
-                    + describer.describeComponents(type, WireNames.displayName(event)));
+                    + describer.describeComponents(EventEnvelope.storedTypeOf(type), WireNames.displayName(event)));
             if (!SchemaDescriber.isDeeplyImmutable(type)) {
                 mutableEvents.add(event);
             }

@@ -27,9 +27,10 @@ final class VersionedCodec {
      * One version of an event or state. The two codecs differ only in their error messages: the encoder reports the
      * class, and the decoder reports the stored name.
      */
-    private record Version(TypeCodec encoder, TypeCodec decoder, Function<Object, Object> upcast) {
-        JavaType type() {
-            return encoder.type();
+    private record Version(JavaType type, TypeCodec encoder, TypeCodec decoder, Function<Object, Object> upcast) {
+        /** Returns what to pass to the encoder. */
+        Object wrap(Object value) {
+            return encoder.type().hasRawClass(EventEnvelope.class) ? new EventEnvelope<>(value) : value;
         }
     }
 
@@ -50,7 +51,7 @@ final class VersionedCodec {
     void addCurrent(String baseName, JavaType type) {
         String description =
                 isForEvents() ? WireNames.displayName(type.getRawClass()) : "the state of " + entityTypeName;
-        add(baseName, new TypeCodec(type, description), UnaryOperator.identity());
+        add(baseName, type, description, UnaryOperator.identity());
         currentVersions.put(baseName, WireNames.versionOf(type.getRawClass()));
     }
 
@@ -58,7 +59,7 @@ final class VersionedCodec {
     void addLegacy(String baseName, JavaType type, Function<Object, Object> upcast) {
         String description =
                 "the earlier " + kind + " " + versionedName(baseName, WireNames.versionOf(type.getRawClass()));
-        add(baseName, new TypeCodec(type, description), upcast);
+        add(baseName, type, description, upcast);
     }
 
     /** Verifies that every version below the current one can be decoded, because it may still be stored. */
@@ -86,7 +87,7 @@ final class VersionedCodec {
             throw new UnserializableMessage(
                     entityTypeName + " has no " + kind + " " + value.getClass().getName());
         }
-        return new EncodedValue(name, encoding.apply(registered.encoder(), value));
+        return new EncodedValue(name, encoding.apply(registered.encoder(), registered.wrap(value)));
     }
 
     /** Returns the protocol lines of the types that all versions contain, or only the current ones. */
@@ -97,10 +98,10 @@ final class VersionedCodec {
             if (!includesLegacy && !name.equals(versionedName(baseName, currentVersions.getOrDefault(baseName, 0)))) {
                 return;
             }
-            String unused =
-                    isForEvents() && Component.isRecordLike(version.type().getRawClass())
-                            ? describer.describeComponents(version.type(), name)
-                            : describer.describe(version.type(), name);
+            JavaType stored = version.encoder().type();
+            String unused = isForEvents() && Component.isRecordLike(stored.getRawClass())
+                    ? describer.describeComponents(stored, name)
+                    : describer.describe(stored, name);
         });
         return describer.comparableLines();
     }
@@ -110,7 +111,7 @@ final class VersionedCodec {
         Version registered = byName.get(stored.name());
         Decoded decoded = registered == null
                 ? new Decoded(stored.name())
-                : registered.decoder().readExactly(stored.name(), stored.cbor());
+                : unwrap(registered.decoder().readExactly(stored.name(), stored.cbor()));
         if (decoded.valueEvenIfPartial() == null) {
             decoded.addChange(describe(stored.name()) + " cannot be read");
         }
@@ -123,7 +124,13 @@ final class VersionedCodec {
         if (registered == null) {
             throw new UnserializableMessage(entityTypeName + " has no " + kind + " [" + stored.name() + "]");
         }
-        return registered.decoder().read(stored.name(), stored.cbor());
+        return unwrap(registered.decoder().read(stored.name(), stored.cbor()));
+    }
+
+    private static Decoded unwrap(Decoded decoded) {
+        return decoded.valueEvenIfPartial() instanceof EventEnvelope<?> envelope
+                ? decoded.withValue(envelope.value())
+                : decoded;
     }
 
     boolean canDecode(Class<?> type) {
@@ -144,9 +151,13 @@ final class VersionedCodec {
                     + " the name and version under which it was stored, with @Wire");
         }
         boolean isRegisteredClass = registered.type().getRawClass().isInstance(value);
-        JavaType type =
-                isRegisteredClass ? registered.type() : WireCodec.typeFactory().constructType(value.getClass());
-        return new EncodedValue(name, new TypeCodec(type, "the " + kind + " [" + name + "]").encode(value));
+        JavaType type = isRegisteredClass
+                ? registered.encoder().type()
+                : WireCodec.typeFactory().constructType(value.getClass());
+        return new EncodedValue(
+                name,
+                new TypeCodec(type, "the " + kind + " [" + name + "]")
+                        .encode(isRegisteredClass ? registered.wrap(value) : value));
     }
 
     /** Encodes the result of a downcast. */
@@ -157,7 +168,7 @@ final class VersionedCodec {
             throw new UnserializableMessage(entityTypeName + " has no earlier " + kind + " "
                     + value.getClass().getName());
         }
-        return new EncodedValue(name, registered.encoder().encodeForStorage(value));
+        return new EncodedValue(name, registered.encoder().encodeForStorage(registered.wrap(value)));
     }
 
     /**
@@ -193,7 +204,7 @@ final class VersionedCodec {
         Version registered = Objects.requireNonNull(byName.get(current.name()));
         Object restored = decodeAndUpcast(legacy).valueEvenIfPartial();
         return registered.type().getRawClass().isInstance(restored)
-                && registered.encoder().encodesTo(restored, current.cbor());
+                && registered.encoder().encodesTo(registered.wrap(restored), current.cbor());
     }
 
     boolean hasVersion(String name) {
@@ -208,10 +219,11 @@ final class VersionedCodec {
         return kind.equals("event");
     }
 
-    private void add(String baseName, TypeCodec encoder, Function<Object, Object> upcast) {
-        JavaType type = encoder.type();
+    private void add(String baseName, JavaType type, String description, Function<Object, Object> upcast) {
+        JavaType stored = isForEvents() ? EventEnvelope.storedTypeOf(type) : type;
         String name = versionedName(baseName, WireNames.versionOf(type.getRawClass()));
-        Version registered = new Version(encoder, new TypeCodec(type, describe(name)), upcast);
+        Version registered =
+                new Version(type, new TypeCodec(stored, description), new TypeCodec(stored, describe(name)), upcast);
         Version other = byName.putIfAbsent(name, registered);
         if (other != null && other.type().equals(type)) {
             throw new IllegalArgumentException(entityTypeName + " has an upcast for " + name + ", which is still its "

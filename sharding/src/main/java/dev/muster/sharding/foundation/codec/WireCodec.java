@@ -1,5 +1,11 @@
 package dev.muster.sharding.foundation.codec;
 
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonFactory;
@@ -15,6 +21,11 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.deser.std.JsonNodeDeserializer;
+import com.fasterxml.jackson.databind.ser.BeanSerializerBuilder;
+import com.fasterxml.jackson.databind.ser.PropertyBuilder;
+import com.fasterxml.jackson.databind.util.SimpleBeanPropertyDefinition;
+import java.lang.reflect.Member;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyName;
@@ -112,7 +123,12 @@ public final class WireCodec {
         }
     }
 
-    /** Returns a parser that reads an encoded value token by token. */
+    /** Reads a part of an encoded value as a tree. The context's own method would expect an application's JSON text. */
+static JsonNode readTree(JsonParser in, DeserializationContext context) throws IOException {
+return JsonNodeDeserializer.getDeserializer(JsonNode.class).deserialize(in, context);
+}
+
+/** Returns a parser that reads an encoded value token by token. */
     public static JsonParser createParser(byte[] bytes) throws IOException {
         return MAPPER.createParser(bytes);
     }
@@ -185,7 +201,7 @@ public final class WireCodec {
         }
     }
 
-    /** Writes the components of a record even if it implements {@code Map.Entry}, for which Jackson has a format. */
+    /** Writes the components of a record or a bean even if it implements an interface for which Jackson has a format. */
     private static final class RecordsAsBeans extends BeanSerializerFactory {
         private static final long serialVersionUID = 1L;
 
@@ -202,10 +218,32 @@ public final class WireCodec {
         protected JsonSerializer<?> _createSerializer2(
                 SerializerProvider provider, JavaType type, BeanDescription bean, boolean isStatic)
                 throws JsonMappingException {
-            return type.isRecordType() && type.isTypeOrSubTypeOf(Map.Entry.class)
-                    ? constructBeanOrAddOnSerializer(provider, type, bean, isStatic)
-                    : super._createSerializer2(provider, type, bean, isStatic);
+            if (!(type.isRecordType() && type.isTypeOrSubTypeOf(Map.Entry.class)) && !BeanClass.isBean(type.getRawClass())) {
+return super._createSerializer2(provider, type, bean, isStatic);
+}
+JsonSerializer<?> serializer = constructBeanOrAddOnSerializer(provider, type, bean, isStatic);
+for (BeanSerializerModifier modifier : _factoryConfig.serializerModifiers()) {
+serializer = modifier.modifySerializer(provider.getConfig(), bean, serializer);
+}
+return serializer;
         }
+
+@Override
+protected List<BeanPropertyWriter> findBeanProperties(SerializerProvider provider, BeanDescription bean, BeanSerializerBuilder builder) throws JsonMappingException {
+if (!BeanClass.isBean(bean.getBeanClass())) {
+return super.findBeanProperties(provider, bean, builder);
+}
+Map<Member, AnnotatedMember> members = new HashMap<>();
+bean.getClassInfo().memberMethods().forEach(method -> members.put(method.getMember(), method));
+bean.getClassInfo().fields().forEach(field -> members.put(field.getMember(), field));
+PropertyBuilder properties = constructPropertyBuilder(provider.getConfig(), bean);
+List<BeanPropertyWriter> writers = new ArrayList<>();
+for (Component component : Component.listOf(bean.getBeanClass())) {
+AnnotatedMember reader = Objects.requireNonNull(members.get(component.reader()));
+writers.add(_constructWriter(provider, SimpleBeanPropertyDefinition.construct(provider.getConfig(), reader, PropertyName.construct(component.name())), properties, false, reader));
+}
+return writers;
+}
     }
 
     /** Rejects a null map key with a clearer message than Jackson's. */
@@ -275,11 +313,11 @@ public final class WireCodec {
 
         /**
          * A Kotlin class is encoded from the fields of its components, which the next method names, and never from
-         * getters.
+* getters. The properties of a bean are not detected either.
          */
         @Override
         public VisibilityChecker<?> findAutoDetectVisibility(AnnotatedClass annotated, VisibilityChecker<?> checker) {
-            return KotlinClass.isDataClassOrObject(annotated.getRawType())
+            return KotlinClass.isDataClassOrObject(annotated.getRawType()) || BeanClass.isBean(annotated.getRawType())
                     ? checker.with(JsonAutoDetect.Visibility.NONE)
                     : checker;
         }

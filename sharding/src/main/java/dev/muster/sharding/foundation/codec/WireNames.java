@@ -40,7 +40,7 @@ public final class WireNames {
     static boolean isSealedHierarchy(Class<?> type) {
         return (type.isSealed() || KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.SEALED)
                 && !type.isEnum()
-                && !type.getName().startsWith("java.");
+                && !type.getName().startsWith("java.") && Converters.find(type) == null;
     }
 
     /** Returns the wire name of a class: the value of its {@link Wire} annotation, or else its simple name. */
@@ -63,10 +63,10 @@ public final class WireNames {
         boolean hasExplicitName = !component.explicitName().isEmpty();
         String name = hasExplicitName ? component.explicitName() : component.name();
         // A Kotlin name in backticks may contain the separators of a protocol line.
-        if ((hasExplicitName || component.accessor() == null)
+        if ((hasExplicitName || !component.owner().isRecord())
                 && !VALID_NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("the wire name of component " + component.name() + " of "
-                    + displayName(component.field().getDeclaringClass())
+                    + displayName(component.owner())
                     + " must have 1 to 100 letters, digits, '_', '$', '.' or '-', was [" + name + "]");
         }
         return name;
@@ -86,10 +86,13 @@ public final class WireNames {
         return wire == null ? Set.of() : new TreeSet<>(List.of(wire.dropped()));
     }
 
-    /** Returns the version from the {@link Wire} annotation of a class, which defaults to 1. */
+    /** Returns the version from the {@link Wire} annotation of a class, or of the type that it is converted to. The default is 1. */
     static int versionOf(Class<?> type) {
         Wire wire = type.getAnnotation(Wire.class);
-        int version = wire == null ? 1 : wire.version();
+        if (wire == null && Converters.find(type) instanceof DeclaredConverter<?, ?> converter) {
+return versionOf(converter.declaration().supportedType());
+}
+int version = wire == null ? 1 : wire.version();
         if (version < 1) {
             throw new IllegalArgumentException(
                     "the version of " + displayName(type) + " must be 1 or higher, was " + version);

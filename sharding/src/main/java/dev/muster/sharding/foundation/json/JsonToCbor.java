@@ -1,5 +1,8 @@
 package dev.muster.sharding.foundation.json;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import java.io.StringWriter;
+import java.math.BigDecimal;
 import com.fasterxml.jackson.core.JsonGenerator;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.foundation.codec.Cbor;
@@ -35,7 +38,9 @@ final class JsonToCbor {
     private static final Pattern INTEGER_KEY = Pattern.compile("0|-?[1-9][0-9]{0,18}");
     private static final Pattern UUID_TEXT = Pattern.compile("\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
-    private final JsonGenerator out;
+    private static final JsonFactory JSON = new JsonFactory();
+
+private final JsonGenerator out;
 
     /** False for a reply, which may come from another release, and in which Java allows any reference to be null. */
     private final boolean isStrict;
@@ -108,11 +113,48 @@ final class JsonToCbor {
             case FLOAT -> out.writeNumber((float) JsonNumbers.toFloatingPoint(scalar, value, !isStrict, path));
             case DOUBLE -> out.writeNumber(JsonNumbers.toFloatingPoint(scalar, value, !isStrict, path));
             case BYTES -> out.writeBinary(decodeBase64(requireText(scalar, value, path), path));
-            case CHARACTER, STRING, UUID -> out.writeString(requireText(scalar, value, path));
+            case JSON -> out.writeString(toJsonText(value, path));
+case CHARACTER, STRING, UUID -> out.writeString(requireText(scalar, value, path));
         }
     }
 
-    private static byte[] decodeBase64(String text, JsonPath path) {
+    private String toJsonText(@Nullable Object value, JsonPath path) throws IOException {
+StringWriter text = new StringWriter();
+try (JsonGenerator json = JSON.createGenerator(text)) {
+copyJson(value, path, json);
+}
+return text.toString();
+}
+
+private void copyJson(@Nullable Object value, JsonPath path, JsonGenerator json) throws IOException {
+if (value == null) {
+json.writeNull();
+} else if (value instanceof Boolean flag) {
+json.writeBoolean(flag);
+} else if (value instanceof String) {
+json.writeString(requireText(Scalar.STRING, value, path));
+} else if (value instanceof JsonTree.NumberText number) {
+BigDecimal unused = JsonNumbers.toBigDecimal(number, isStrict, path); // applies the limits
+json.writeNumber(number.text());
+} else if (value instanceof Collection<?> elements) {
+json.writeStartArray();
+int index = 0;
+for (Object element : elements) {
+copyJson(element, path.element(index++), json);
+}
+json.writeEndArray();
+} else {
+json.writeStartObject();
+for (Map.Entry<String, @Nullable Object> member : requireObject(value, path).entrySet()) {
+JsonPath memberPath = path.property(member.getKey());
+json.writeFieldName(requireText(Scalar.STRING, member.getKey(), memberPath));
+copyJson(member.getValue(), memberPath, json);
+}
+json.writeEndObject();
+}
+}
+
+private static byte[] decodeBase64(String text, JsonPath path) {
         try {
             return Base64.getDecoder().decode(text);
         } catch (IllegalArgumentException malformed) {
@@ -148,7 +190,7 @@ final class JsonToCbor {
     private void countHashedEntries(ValueShape key, int count, JsonPath path) {
         if (isStrict
                 && count > MAX_SMALL_TABLE_ENTRIES
-                && !(key instanceof Scalar)
+                && (key == Scalar.JSON || !(key instanceof Scalar))
                 && !(key instanceof ValueShape.Enumeration)) {
             hashedEntries += count;
             if (hashedEntries > JsonCodec.MAX_HASHED_ENTRIES) {

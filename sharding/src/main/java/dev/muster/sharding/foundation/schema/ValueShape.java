@@ -26,8 +26,10 @@ public sealed interface ValueShape {
         CHARACTER,
         STRING,
         UUID,
-        BYTES
-    }
+BYTES,
+/** Any JSON value, which is encoded as its text. */
+JSON
+}
 
     /**
      * A JDK value type that is encoded as its standard text, such as {@code Instant}.
@@ -51,7 +53,7 @@ public sealed interface ValueShape {
     /**
      * A component of a record.
      *
-     * @param hasDefault whether it is a Kotlin property with a default value
+     * @param hasDefault whether it is a property of a Kotlin class or a bean, and has a default value
      */
     record Property(ValueShape shape, boolean hasDefault) {
         /** Returns whether omitting the property is the same as setting it to null. */
@@ -66,6 +68,12 @@ public sealed interface ValueShape {
 
     /** A record, or a Kotlin data class or object. It is compared by identity, because it may contain itself. */
     final class Struct implements ValueShape {
+/** The name of the record that stands for an entry of a map whose keys have no text form. */
+public static final String MAP_ENTRY = "Map.Entry";
+
+/** The component of that record that contains the key. */
+public static final String MAP_KEY = "key";
+
         private final String name;
         private final String javaType;
         private final Map<String, Property> properties;

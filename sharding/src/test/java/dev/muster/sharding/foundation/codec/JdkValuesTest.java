@@ -291,7 +291,7 @@ class JdkValuesTest {
             List<Thread[]> threads,
             Map<DayOfWeek, Iterable<String>> lines,
             Optional<Optional<String>> twice,
-            Map<Page<String>, String> keyed,
+            Map<Double, String> keyed,
             SortedSet<Without> sorted,
             SortedMap<Locale, String> texts) {}
 
@@ -325,7 +325,9 @@ class JdkValuesTest {
     void the_error_lists_the_supported_types() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> describe(Thread.class))
-                .withMessage("it cannot be serialized: it is or contains java.lang.Thread; use records, enums, sealed"
+                .withMessage("it cannot be serialized: it is or contains java.lang.Thread; declare"
++ " Conversion.of(Thread.class, ThreadValue.class, to, from)\n"
++ "List each Conversion in a ConversionProvider, or use records, enums, sealed"
                         + " interfaces of these, arrays, Collection, List, Set, SortedSet, Map, SortedMap, Optional,"
                         + " OptionalInt, OptionalLong, OptionalDouble, primitive types, BigDecimal, BigInteger, Boolean,"
                         + " Byte, Character, Currency, Double, Duration, Float, Instant, Integer, LocalDate, LocalDateTime,"

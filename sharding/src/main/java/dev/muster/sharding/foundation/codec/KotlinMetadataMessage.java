@@ -12,7 +12,7 @@ import java.util.Map;
  * A Protocol Buffers message that is read by field number, without a schema. It uses no library, because the Java client
  * reads Kotlin's metadata too, and has neither Protocol Buffers nor Pekko's shaded copy.
  */
-final class ProtobufMessage {
+final class KotlinMetadataMessage {
     private static final int VARINT = 0;
     private static final int FIXED_64 = 1;
     private static final int LENGTH_DELIMITED = 2;
@@ -21,11 +21,11 @@ final class ProtobufMessage {
     private final Map<Integer, Integer> ints = new HashMap<>();
     private final Map<Integer, List<byte[]>> sections = new HashMap<>();
 
-    private ProtobufMessage() {}
+    private KotlinMetadataMessage() {}
 
     /** Parses the rest of the stream. */
-    static ProtobufMessage parse(ByteArrayInputStream in) throws IOException {
-        ProtobufMessage message = new ProtobufMessage();
+    static KotlinMetadataMessage parse(ByteArrayInputStream in) throws IOException {
+        KotlinMetadataMessage message = new KotlinMetadataMessage();
         while (in.available() > 0) {
             int tag = readVarint(in);
             switch (tag & 7) {
@@ -87,8 +87,8 @@ final class ProtobufMessage {
         return values;
     }
 
-    List<ProtobufMessage> readMessages(int field) throws IOException {
-        List<ProtobufMessage> messages = new ArrayList<>();
+    List<KotlinMetadataMessage> readMessages(int field) throws IOException {
+        List<KotlinMetadataMessage> messages = new ArrayList<>();
         for (byte[] bytes : sections.getOrDefault(field, List.of())) {
             messages.add(parse(new ByteArrayInputStream(bytes)));
         }

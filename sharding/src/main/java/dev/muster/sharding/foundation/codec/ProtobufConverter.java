@@ -1,0 +1,70 @@
+package dev.muster.sharding.foundation.codec;
+
+import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.UnserializableMessage;
+import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import java.lang.reflect.Method;
+
+/**
+ * Encodes a generated Protobuf message as its own bytes, which include the fields that this release does not know. Only
+ * this class refers to the optional library, and it is loaded only when a type contains a message.
+ *
+ * @param parser null if the class is not a generated message, so that the data would have to name the class
+ */
+record ProtobufConverter(Class<?> type, @Nullable Parser<?> parser) implements Converter {
+    static Converter of(Class<?> type) {
+        try {
+            Method getDefaultInstance = type.getDeclaredMethod("getDefaultInstance");
+            getDefaultInstance.setAccessible(true);
+            return new ProtobufConverter(type, ((MessageLite) getDefaultInstance.invoke(null)).getParserForType());
+        } catch (NoSuchMethodException notGenerated) {
+            return new ProtobufConverter(type, null);
+        } catch (ReflectiveOperationException | RuntimeException | LinkageError failure) {
+            throw new IllegalArgumentException(type.getName() + " cannot be serialized: " + failure, failure);
+        }
+    }
+
+    @Override
+    public void requireUsable(String location) {
+        if (parser == null) {
+            throw new IllegalArgumentException(location + " cannot be serialized: " + type.getName()
+                    + " is not a generated Protobuf message; declare the generated class, or com.google.protobuf.Any");
+        }
+    }
+
+    @Override
+    public JavaType supportedType(JavaType declared) {
+        return WireCodec.typeFactory().constructType(byte[].class);
+    }
+
+    /** Map entries are sorted, so that equal messages have equal bytes. */
+    @Override
+    public Object toSupported(Object value) {
+        MessageLite message = (MessageLite) value;
+        byte[] bytes = new byte[message.getSerializedSize()];
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        out.useDeterministicSerialization();
+        try {
+            message.writeTo(out);
+        } catch (IOException failure) {
+            throw new UnserializableMessage(type.getSimpleName() + " cannot be written: " + failure, failure);
+        }
+        return bytes;
+    }
+
+    @Override
+    public Object fromSupported(Object supported) {
+        try {
+            return Objects.requireNonNull(parser).parseFrom((byte[]) supported);
+        } catch (InvalidProtocolBufferException malformed) {
+            String reason = "the bytes are not a Protobuf message of the type " + type.getSimpleName();
+            throw new UnserializableMessage(reason, new IllegalArgumentException(reason, malformed));
+        }
+    }
+}
