@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.WireBean;
 import dev.muster.sharding.bridge.ValueCodec;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,6 +16,7 @@ import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
@@ -89,6 +91,20 @@ class ClassUnloadingTest {
         }
     }
 
+    @WireBean
+    public static final class Statement {
+        public Map<Account.Added, Statement> parts = Map.of();
+    }
+
+    public record WithBean(Path data) implements Callable<Object> {
+        @Override
+        public Object call() {
+            Statement statement = new Statement();
+            statement.parts = Map.of(new Account.Added(1), new Statement());
+            return new ValueCodec<>(Statement.class).encode(statement);
+        }
+    }
+
     /** Defines its own copy of this test and its nested classes. */
     private static final class ApplicationLoader extends ClassLoader {
         ApplicationLoader() {
@@ -126,6 +142,11 @@ class ClassUnloadingTest {
     @Test
     void a_closed_application_kit_does_not_keep_the_class_loader() throws Exception {
         awaitCollected(runInOwnLoader(InApplicationKit.class));
+    }
+
+    @Test
+    void the_codec_of_a_bean_does_not_keep_the_class_loader() throws Exception {
+        awaitCollected(runInOwnLoader(WithBean.class));
     }
 
     /** Runs the application on the test's thread, so that a thread-local that is left behind keeps the loader. */

@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.release;
 
+import dev.muster.sharding.ConversionProvider;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.EntitySettings;
@@ -24,7 +25,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
-/** Draws the record types of an application, and then the changes of its next releases, and compiles them. */
+/** Draws the records, beans and converted classes of an application, and then the changes of its next releases, and compiles them. */
 public final class DrawnLineage {
     private static final int RELEASES = 3;
     private static final List<String> RECORD_NAMES = List.of("Line", "Line", "Part", "Note");
@@ -106,6 +107,13 @@ public final class DrawnLineage {
             """;
 
     public record Box<T>(T content) {}
+
+public record Key(String text) {
+@Override
+public String toString() {
+return text;
+}
+}
 
     enum Storage {
         EVENTS,
@@ -204,7 +212,7 @@ public final class DrawnLineage {
                         random.nextBoolean() ? drawType(depth - 1) : drawRecord(pick(RECORD_NAMES), depth - 1);
                 yield content.isOptional()
                         ? content
-                        : content.in(kind, kind == Kind.MAP ? pick(List.of("String", "Long")) : "");
+                        : content.in(kind, kind == Kind.MAP ? pick(List.of("String", "Long", "DrawnLineage.Key")) : "");
             }
         };
     }
@@ -333,12 +341,33 @@ public final class DrawnLineage {
                         .toString());
             }
         }
-        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
+        arguments.add(declareProvider(folder, lineages).toString());
+assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .isZero();
         return new URLClassLoader(new URL[] {folder.toUri().toURL()}, DrawnLineage.class.getClassLoader());
     }
 
-    List<Compiled> load(ClassLoader loader) throws ReflectiveOperationException {
+    private static Path declareProvider(Path folder, List<DrawnLineage> lineages) throws IOException {
+List<String> conversions = new ArrayList<>();
+for (DrawnLineage lineage : lineages) {
+for (int index = 0; index < RELEASES; index++) {
+String holder = lineage.name + index + ".";
+Edition edition = lineage.editions.get(index);
+edition.root().conversions(holder + "T").forEach(conversions::add);
+lineage.mirror.conversions(holder + "M").forEach(conversions::add);
+if (edition.legacy() != null) {
+edition.legacy().conversions(holder + "L").forEach(conversions::add);
+}
+}
+}
+Path services = Files.createDirectories(folder.resolve("META-INF/services"));
+Files.writeString(services.resolve(ConversionProvider.class.getName()), "DrawnConversions");
+return Files.writeString(folder.resolve("DrawnConversions.java"),
+"import dev.muster.sharding.*; import java.util.*; public class DrawnConversions implements ConversionProvider {"
++ " public List<Conversion> conversions() { return List.of(" + String.join(", ", conversions) + "); } }");
+}
+
+List<Compiled> load(ClassLoader loader) throws ReflectiveOperationException {
         List<Compiled> releases = new ArrayList<>();
         for (Edition edition : editions) {
             Class<?> holder = loader.loadClass(name + releases.size());

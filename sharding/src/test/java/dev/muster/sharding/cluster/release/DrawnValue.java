@@ -130,11 +130,19 @@ record DrawnValue(ClassLoader loader, String prefix) {
         }
     }
 
-    private Object toContainer(DrawnType type, Parts parts) {
+    private static Object toKey(DrawnType map, String text) {
+return switch (map.name()) {
+case "Long" -> Long.valueOf(text);
+case "DrawnLineage.Key" -> new DrawnLineage.Key(text);
+default -> text;
+};
+}
+
+private Object toContainer(DrawnType type, Parts parts) {
         Map<Object, Object> byKey = new LinkedHashMap<>();
         parts.byKey()
                 .forEach((key, part) -> byKey.put(
-                        type.name().equals("Long") ? Long.valueOf(key) : key, toObject(type.content(), part)));
+                        toKey(type, key), toObject(type.content(), part)));
         return switch (type.kind()) {
             case MAP -> byKey;
             case SET -> new LinkedHashSet<>(byKey.values());
@@ -186,7 +194,12 @@ record DrawnValue(ClassLoader loader, String prefix) {
 
     static Object componentOf(Object record, int index) {
         try {
-            Method accessor = record.getClass().getRecordComponents()[index].getAccessor();
+            if (!record.getClass().isRecord()) {
+Method parts = record.getClass().getMethod("parts");
+parts.setAccessible(true);
+return ((List<?>) parts.invoke(record)).get(index);
+}
+Method accessor = record.getClass().getRecordComponents()[index].getAccessor();
             accessor.setAccessible(true);
             return accessor.invoke(record);
         } catch (ReflectiveOperationException failure) {
