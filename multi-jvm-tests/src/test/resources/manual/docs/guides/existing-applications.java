@@ -1,0 +1,11 @@
+interface Money {
+    static Money of(long cents, Currency currency) {
+        throw new UnsupportedOperationException();
+    }
+
+    long cents();
+
+    Currency currency();
+}
+
+class Address {}
