@@ -9,3 +9,12 @@ interface Money {
 }
 
 class Address {}
+
+interface Tokens {
+    Optional<String> verify(String header);
+}
+
+class Context {
+    Node node;
+    Tokens tokens;
+}
