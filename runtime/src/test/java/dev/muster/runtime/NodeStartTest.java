@@ -24,11 +24,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
 import org.junit.jupiter.api.Tag;
@@ -58,6 +62,37 @@ class NodeStartTest {
                         }));
 
         assertThatThrownBy(doomed::start).isInstanceOf(StartFailure.class).hasMessageContaining("start it again");
+    }
+
+    @Test
+    void a_downed_node_is_not_live_even_if_a_blocked_actor_keeps_its_actor_system_from_terminating() {
+        CompletableFuture<Done> isBlocked = new CompletableFuture<>();
+        Semaphore release = new Semaphore(0);
+        try (Node node = Node.named("demo")
+                .settings(Map.of("pekko.coordinated-shutdown.phases.actor-system-terminate.timeout", "1s"))
+                .web(0)
+                .start()) {
+            node.system()
+                    .systemActorOf(
+                            Behaviors.setup(context -> {
+                                isBlocked.complete(Done.done());
+                                release.acquireUninterruptibly();
+                                return Behaviors.stopped();
+                            }),
+                            "blocked",
+                            DispatcherSelector.blocking());
+            try {
+                assertThat(isBlocked).succeedsWithin(PATIENCE);
+
+                Cluster cluster = Cluster.get(node.system());
+                cluster.manager().tell(new Down(cluster.selfMember().address()));
+
+                await().atMost(PATIENCE).until(() -> get(node, "/live").statusCode() == 503);
+                assertThat(node.system().getWhenTerminated()).isNotDone();
+            } finally {
+                release.release();
+            }
+        }
     }
 
     @Test

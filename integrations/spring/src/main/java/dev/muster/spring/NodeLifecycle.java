@@ -3,6 +3,7 @@ package dev.muster.spring;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.NodeDrain;
+import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.shutdown.ProcessTerminator;
 import dev.muster.runtime.web.Pages;
 import dev.muster.sharding.cluster.release.ApplicationStart;
@@ -53,8 +54,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Applica
         this.pages = node.pages();
         node.closeFirst(this::closeApplicationIfDraining);
         // Use a dedicated thread, because event listeners may block or exit the process.
-        CompletionStage<Void> unused = node.system()
-                .getWhenTerminated()
+        CompletionStage<Void> unused = NodeShutdown.whenStopped(node.system())
                 .thenRunAsync(
                         this::markLivenessBrokenUnlessClosing, task -> new Thread(task, "muster-node-end").start());
     }

@@ -13,6 +13,7 @@ import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.memory.HttpMemory;
+import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.tls.ServerCertificates;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.runtime.web.NodeRoutes;
@@ -146,7 +147,12 @@ public final class NodePages {
             built = NodeRoutes.create(token, HttpMemory.of(node.system()), RejectionStatuses.of(node.system()))
                     .limitStreams(maxStreams);
             Routes forOperators = NodeRoutes.forOperators(built);
-            new StandardRoutes(node.system(), node.membership(), node.readiness(), metrics).addTo(forOperators);
+            new StandardRoutes(
+                            NodeShutdown.whenStopped(node.system())::isDone,
+                            node.membership(),
+                            node.readiness(),
+                            metrics)
+                    .addTo(forOperators);
             applicationRoutes.accept(built);
             new AdminRoutes(node, hooks).addTo(forOperators);
             new ConsoleRoutes(node, hooks).addTo(forOperators);

@@ -65,6 +65,17 @@ public final class NodeShutdown {
         });
     }
 
+    /**
+     * Returns a future that completes when the node has stopped for good. A blocked handler can keep the actor system
+     * from ever terminating, so the end of the coordinated shutdown counts too, because each of its phases has a timeout.
+     */
+    public static CompletableFuture<Done> whenStopped(ActorSystem<?> system) {
+        return whenShutdownBegins(system)
+                .thenCompose(CoordinatedShutdown.get(system)::runAll) // Returns the result of the running shutdown.
+                .exceptionally(failure -> Done.done())
+                .applyToEither(system.getWhenTerminated().toCompletableFuture(), done -> done);
+    }
+
     /** Returns a future that completes with the reason for the coordinated shutdown as soon as that has begun. */
     static CompletableFuture<CoordinatedShutdown.Reason> whenShutdownBegins(ActorSystem<?> system) {
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);

@@ -6,12 +6,12 @@ import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.PrometheusText;
 import dev.muster.runtime.health.Readiness;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The routes that every node serves: {@code /live}, {@code /ready}, {@code /metrics} and {@code /decisions}. */
 public record StandardRoutes(
-        ActorSystem<?> system, Membership membership, Readiness readiness, Supplier<List<Metric>> metrics) {
+        BooleanSupplier hasStopped, Membership membership, Readiness readiness, Supplier<List<Metric>> metrics) {
     /** Adds the routes. Call this first, so that no application route can shadow them. */
     public void addTo(Routes routes) {
         routes.quick("/live", request -> livenessResponse());
@@ -24,7 +24,7 @@ public record StandardRoutes(
     }
 
     private WebResponse livenessResponse() {
-        return system.whenTerminated().isCompleted()
+        return hasStopped.getAsBoolean()
                 ? WebResponse.problem(503, "the actor system has stopped; restart the process")
                 : WebResponse.json("{\"status\":\"live\"}");
     }

@@ -4,7 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("real-time")
 class ExitWhenStoppedTest {
     @ParameterizedTest
-    @CsvSource({"down, 4", "close, 0"})
+    @CsvSource({"down, 4", "down-while-blocked, 4", "close, 0"})
     void the_process_exits_with_code_4_only_if_its_node_has_stopped_by_itself(
             String ending, int code, @TempDir Path data) throws Exception {
         Path log = data.resolve("output");
@@ -46,9 +51,26 @@ class ExitWhenStoppedTest {
             if (arguments[1].equals("close")) {
                 shop.close();
             } else {
+                if (arguments[1].equals("down-while-blocked")) {
+                    blockAnActor(shop.node().system());
+                }
                 Cluster cluster = Cluster.get(shop.node().system().classicSystem());
                 cluster.down(cluster.selfAddress());
             }
+        }
+
+        /** Keeps the actor system from terminating, as a handler does that waits for a dead connection. */
+        private static void blockAnActor(ActorSystem<?> system) {
+            CompletableFuture<Boolean> isBlocked = new CompletableFuture<>();
+            system.systemActorOf(
+                    Behaviors.setup(context -> {
+                        isBlocked.complete(true);
+                        new Semaphore(0).acquireUninterruptibly();
+                        return Behaviors.stopped();
+                    }),
+                    "blocked",
+                    DispatcherSelector.blocking());
+            isBlocked.join();
         }
     }
 }
