@@ -6,6 +6,7 @@ import dev.muster.runtime.TlsSettings;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.Security;
 import java.security.UnrecoverableKeyException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -91,6 +92,7 @@ public final class TlsStores {
             keys.init(store, (isPem ? PemStores.ENTRY_PASSWORD : password).toCharArray());
             this.authorities = trusted == null ? new TrustManager[0] : loadAuthorities(trusted, password);
         } catch (UnrecoverableKeyException e) {
+            requireEllipticCurves();
             throw new StartFailure(
                     "cannot read the private key in the TLS store "
                             + fileSnapshot.keys().path()
@@ -205,6 +207,7 @@ public final class TlsStores {
             return;
         }
         findHandshakeFailure(this).ifPresent(reason -> {
+            requireEllipticCurves();
             throw rejectionFailure(
                     CertificateUsage.findUsageProblem(certificate())
                             .map(problem -> ": the certificate in " + certificateFile() + " " + problem)
@@ -213,6 +216,17 @@ public final class TlsStores {
                                             + certificateFile()
                                             + " must have the key's certificate and every intermediate authority, none of them expired"));
         });
+    }
+
+    /**
+     * Call this before blaming the files for a failure. A runtime that jlink has built may lack elliptic curves, which
+     * the handshake uses with RSA keys too.
+     */
+    private static void requireEllipticCurves() {
+        if (Security.getProviders("KeyFactory.EC") == null) {
+            throw new StartFailure("cannot use TLS, because this Java runtime has no elliptic curves; before JDK 22,"
+                    + " add the module jdk.crypto.ec to it");
+        }
     }
 
     private StartFailure rejectionFailure(String explanation) {

@@ -23,6 +23,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
+import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -85,6 +87,36 @@ class PemFilesTest {
         openssl(conversion + " -in " + name + ".key -out converted.key -passout pass:" + PASSWORD);
 
         assertThat(subjectOf(files("converted.key", name + ".crt", "ca.crt"))).isEqualTo("CN=" + name);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ec.key, ec.crt", "rsa.key, rsa.crt", "ec.p12, ''"})
+    @EnabledForJreRange(max = JRE.JAVA_21, disabledReason = "later JDKs have elliptic curves in java.base")
+    void a_runtime_without_elliptic_curves_is_reported_for_every_kind_of_key(String key, String certificate)
+            throws Exception {
+        openssl("pkcs12 -export -inkey ec.key -in ec.crt -out ec.p12 -passout pass:" + PASSWORD);
+
+        Process check = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "--limit-modules=java.se,jdk.unsupported",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        CheckProgram.class.getName(),
+                        folder.toString(),
+                        key,
+                        certificate)
+                .redirectErrorStream(true)
+                .start();
+
+        assertThat(new String(check.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                .contains("StartFailure", "add the module jdk.crypto.ec");
+    }
+
+    static final class CheckProgram {
+        public static void main(String[] arguments) {
+            folder = Path.of(arguments[0]);
+            TlsStores.check(files(arguments[1], arguments[2], "ca.crt"));
+        }
     }
 
     @Test
