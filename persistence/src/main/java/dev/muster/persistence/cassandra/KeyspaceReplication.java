@@ -29,7 +29,7 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
 
     /** Cassandra streams no data to new replicas, so until the repair has ended, a quorum can miss acknowledged writes. */
     static final String HOW_TO_CHANGE =
-            " To change the replication, stop all Muster nodes, run a full repair, use ALTER KEYSPACE, and run a full repair again before you start them. Running nodes could lose writes.";
+            " To change the replication, stop all Muster nodes, run a full repair, use ALTER KEYSPACE, and run a full repair again before you start them. Running nodes could lose writes. Every range must keep one of its replicas, or the repair cannot find its data; a change of strategy does not ensure that.";
 
     private static final int MIN_FAULT_TOLERANT = 3;
 

@@ -66,7 +66,7 @@ class KeyspaceReplicationTest {
         assertThat(warnings(REMOTE, Map.of(KeyspaceReplication.SIMPLE_STRATEGY_KEY, 3), Map.of("east", 3, "west", 3)))
                 .singleElement()
                 .asString()
-                .contains("SimpleStrategy");
+                .contains("SimpleStrategy", "Every range must keep one of its replicas");
     }
 
     private static List<String> warnings(String driver, Map<String, Integer> factors, Map<String, Integer> servers) {
