@@ -91,6 +91,7 @@ class ShardingLayersTest {
             runtime.overload:       foundation.codec.ShardingStats
             runtime.schedule:       core.delivery.Recurrence foundation.codec foundation.request testkit.simulation
             runtime.schedule:       core.behavior.OutboxController spi.WorkflowStart
+            runtime.startup:        pekko.PekkoVersionCheck
             runtime.store:          core.journal
             runtime.view:           testkit.simulation foundation.codec.ShardingStats
             runtime.web:            foundation.codec.TypeCodec foundation.json

@@ -70,6 +70,7 @@ import dev.muster.sharding.cluster.release.OtherMembers;
 import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.release.ReleaseManager;
 import dev.muster.sharding.foundation.subscription.TopicEntity;
+import dev.muster.sharding.pekko.PekkoVersionCheck;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -196,7 +197,7 @@ public final class NodeStartup {
     }
 
     private static StartedNode startWithRetries(NodeDeclarations declarations, Function<NodeComponents, Node> newNode) {
-        PekkoVersionCheck.requireSupported();
+        PekkoVersionCheck.requireSupported(StartFailure::new);
         Application application = Application.of(declarations);
         return ContextClassLoaderFallback.callWithUsableLoader(() -> {
             StartupPlan uncheckedPlan = StartupPlan.create(

@@ -39,6 +39,7 @@ import dev.muster.sharding.foundation.watch.EventHistory;
 import dev.muster.sharding.limit.RateLimitStats;
 import dev.muster.sharding.limit.RateLimiter;
 import dev.muster.sharding.limit.RateLimits;
+import dev.muster.sharding.pekko.PekkoVersionCheck;
 import dev.muster.sharding.workflow.StuckWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
 import java.time.Instant;
@@ -102,6 +103,7 @@ public final class NodeEntities {
             List<EntityType<?>> declared,
             List<EntityType<?>> callOnly,
             ShardingSettings settings) {
+        PekkoVersionCheck.requireSupported(IllegalStateException::new);
         List<EntityType<?>> hosted = RateLimitSetup.withLimiter(declared);
         List<EntityType<?>> types = new ArrayList<>(hosted);
         types.addAll(callOnly);
