@@ -378,6 +378,19 @@ class CallOnlyClusterTest {
     }
 
     @Test
+    void a_caller_without_a_store_opens_none_for_the_coordinator_of_pekko() {
+        Map<String, String> pekkoCoordinator = Map.of("pekko.cluster.sharding.role", "dc-default");
+        Node caller = start(named().settings(pekkoCoordinator).calls(Daemon.class, Daemon::new, PATIENT));
+        start(joining(caller)
+                .settings(pekkoCoordinator)
+                .data(data)
+                .entity(Daemon.class, Daemon::new, PATIENT.withRemember(Remember.ENTITIES)));
+
+        assertThat(caller.entity(Daemon.class, "d").await(new Daemon.Ping())).isEqualTo("d");
+        assertThat(callerData).isEmptyDirectory();
+    }
+
+    @Test
     void stored_reminders_fire_although_a_caller_has_the_lowest_address() {
         Set<String> rung = ConcurrentHashMap.newKeySet();
         Node earlier =

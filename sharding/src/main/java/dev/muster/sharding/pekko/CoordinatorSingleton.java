@@ -87,14 +87,16 @@ public final class CoordinatorSingleton {
         if (!settings.rememberEntities()) {
             return Option.empty();
         }
-        Config config = system.settings().config();
-        boolean hasNoStore = config.hasPath(JOURNAL_IDENTITY_KEY)
-                && config.getString(JOURNAL_IDENTITY_KEY).isEmpty();
         return Option.apply(
-                hasNoStore
+                hasNoStore(system.settings().config())
                         ? new AllShardsRemembered(allocation.allShards())
                         : new RememberedShardsActor.Provider(
                                 new EventSourcedRememberEntitiesProvider(typeName, settings).coordinatorStoreProps()));
+    }
+
+    public static boolean hasNoStore(Config config) {
+        return config.hasPath(JOURNAL_IDENTITY_KEY)
+                && config.getString(JOURNAL_IDENTITY_KEY).isEmpty();
     }
 
     private static Props singletonProps(Props coordinator, ClusterShardingSettings settings) {

@@ -33,6 +33,11 @@ final class PekkoSharding {
     private static final List<String> STATE_TIMEOUT_KEYS =
             List.of("updating-state-timeout", "waiting-for-state-timeout");
 
+    /** Keeps Pekko's own coordinator from opening a private journal file, and from stopping if it cannot. */
+    private static final Config WITHOUT_STORE = ConfigFactory.parseMap(Map.of(
+            "journal-plugin-id", "pekko.persistence.journal.inmem",
+            "snapshot-plugin-id", "pekko.persistence.no-snapshot-store"));
+
     /** Pekko names this class when it refuses a second use of a type name. */
     private interface MusterEntityType {}
 
@@ -47,6 +52,9 @@ final class PekkoSharding {
             ShardingNode node, String typeName, Remember remember, Props ownerProps, ShardingSettings settings) {
         ActorSystem system = node.system();
         Config baseConfig = system.settings().config().getConfig("pekko.cluster.sharding");
+        if (CoordinatorSingleton.hasNoStore(system.settings().config())) {
+            baseConfig = WITHOUT_STORE.withFallback(baseConfig);
+        }
         ClusterShardingSettings pekkoSettings = ClusterShardingSettings.create(shardingConfig(baseConfig, remember));
         ConsistentHashAllocation allocation = new ConsistentHashAllocation(
                 system, settings, typeName, node.balancing(), node.createHandOffCoordinator(typeName)::prepare);
