@@ -13,7 +13,6 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
 import dev.muster.sharding.core.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
@@ -24,19 +23,25 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Iterator;
 import java.util.List;
 
 /**
  * Encodes and decodes a {@link DeliveryRecord}. There are two formats. The older one contains only stored replies, and
  * members that do not support entries can read it. The newer one appends the entries.
  *
- * <p>A request context is an entry of its own, in front of the one to which it belongs. It has the form of a traced
- * removal of the reminder with the empty name, which no application can have, so earlier releases skip it. A
- * {@link DeliveryEntry.ProcessContext} is the same removal without a trace.
+ * <p>A request context is stored as the removals of two reminders, which the previous release ignores. The first has
+ * the empty name, which no application can use, and the name of the second contains the context. They precede the
+ * message or reminder to which the context belongs, or stand alone for a {@link DeliveryEntry.ProcessContext}. That
+ * release must encode a record that it has decoded to the same bytes, because it applies a workflow's patches to them.
  */
 public final class DeliveryRecordCodec {
     /** A {@link DeliveryEntry.MessageErases} is stored as the removal of a reminder, which earlier releases ignore. */
     private static final String ERASING_PREFIX = "muster-erasing ";
+
+    private static final ReminderRemoved CONTEXT_MARK = new ReminderRemoved("");
+    private static final String CONTEXT_PREFIX = "muster-context ";
+    private static final String PROCESS_CONTEXT_PREFIX = "muster-process-context ";
 
     private static final int MAX_ITEMS = 10_000_000;
     /** The minimum encoded size of a stored reply. */
@@ -136,41 +141,51 @@ public final class DeliveryRecordCodec {
 
     public static void writeWithEntries(DeliveryRecord deliveryRecord, FrameWriter out) {
         writeRepliesOnly(deliveryRecord, out);
-        out.writeVarint(deliveryRecord.entries().size()
-                + deliveryRecord.entries().stream()
-                        .filter(entry -> !entry.context().isEmpty())
-                        .count());
+        int count = 0;
+        for (DeliveryEntry entry : deliveryRecord.entries()) {
+            count += entry instanceof DeliveryEntry.ProcessContext
+                    ? 2
+                    : entry.context().isEmpty() ? 1 : 3;
+        }
+        out.writeVarint(count);
         deliveryRecord.entries().forEach(entry -> writeEntry(entry, out));
     }
 
     public static DeliveryRecord readWithEntries(FrameReader in) {
         DeliveryRecord repliesOnly = readRepliesOnly(in);
+        Iterator<DeliveryEntry> stored = WireFields.readList(
+                        in, MAX_ITEMS, MIN_ENTRY_BYTES, DeliveryRecordCodec::readEntry)
+                .iterator();
         List<DeliveryEntry> entries = new ArrayList<>();
-        RequestContext context = RequestContext.empty();
-        for (int left = in.readCount(MAX_ITEMS, MIN_ENTRY_BYTES); left > 0; left--) {
-            int kind = (int) in.readVarintAtMost(TRACED);
-            String trace = kind == TRACED ? WireFields.readTrace(in) : TraceContext.NONE;
-            DeliveryEntry entry =
-                    readEntryOfKind(kind == TRACED ? (int) in.readVarintAtMost(REMINDER_REMOVED) : kind, in);
-            boolean isNameless =
-                    entry instanceof ReminderRemoved removal && removal.name().isEmpty();
-            if (isNameless && kind == TRACED) {
-                context = ContextText.decode(trace);
-                continue;
-            }
-            if (!context.isEmpty()) {
-                entry = isNameless ? new DeliveryEntry.ProcessContext(context) : entry.withContext(context);
-                context = RequestContext.empty();
-            }
-            entries.add(kind == TRACED ? entry.withTraceContext(trace) : entry);
+        while (stored.hasNext()) {
+            DeliveryEntry entry = stored.next();
+            entries.add(entry.equals(CONTEXT_MARK) ? takeEntryWithContext(stored) : entry);
         }
         return new DeliveryRecord(repliesOnly.evictedBeforeMillis(), repliesOnly.replies(), entries);
     }
 
+    private static DeliveryEntry takeEntryWithContext(Iterator<DeliveryEntry> afterMark) {
+        String name = afterMark.hasNext() && afterMark.next() instanceof ReminderRemoved removal ? removal.name() : "";
+        if (name.startsWith(PROCESS_CONTEXT_PREFIX)) {
+            return new DeliveryEntry.ProcessContext(
+                    ContextText.decode(name.substring(PROCESS_CONTEXT_PREFIX.length())));
+        } else if (name.startsWith(CONTEXT_PREFIX) && afterMark.hasNext()) {
+            return afterMark.next().withContext(ContextText.decode(name.substring(CONTEXT_PREFIX.length())));
+        }
+        throw new MalformedFrameException("incomplete request context");
+    }
+
+    private static void writeContext(String prefix, RequestContext context, FrameWriter out) {
+        writeEntry(CONTEXT_MARK, out);
+        writeEntry(new ReminderRemoved(prefix + ContextText.encode(context)), out);
+    }
+
     private static void writeEntry(DeliveryEntry entry, FrameWriter out) {
-        if (!entry.context().isEmpty()) {
-            writeTrace(ContextText.encode(entry.context()), out);
-            writeEntry(new ReminderRemoved(""), out);
+        if (entry instanceof DeliveryEntry.ProcessContext) {
+            writeContext(PROCESS_CONTEXT_PREFIX, entry.context(), out);
+            return;
+        } else if (!entry.context().isEmpty()) {
+            writeContext(CONTEXT_PREFIX, entry.context(), out);
         }
         if (entry instanceof Generation generation) {
             out.writeVarint(GENERATION).writeFixed64(generation.id()).writeVarint(generation.lastMessageNumber());
@@ -201,8 +216,6 @@ public final class DeliveryRecordCodec {
             out.writeVarint(REMINDER_REMOVED).writeString(removal.name());
         } else if (entry instanceof DeliveryEntry.MessageErases erasing) {
             writeEntry(new ReminderRemoved(ERASING_PREFIX + erasing.number()), out);
-        } else if (entry instanceof DeliveryEntry.ProcessContext) {
-            writeEntry(new ReminderRemoved(""), out);
         } else {
             throw new AssertionError("unhandled " + entry);
         }
@@ -212,6 +225,15 @@ public final class DeliveryRecordCodec {
         if (!trace.isEmpty()) {
             out.writeVarint(TRACED).writeString(trace);
         }
+    }
+
+    private static DeliveryEntry readEntry(FrameReader in) {
+        int kind = (int) in.readVarintAtMost(TRACED);
+        if (kind != TRACED) {
+            return readEntryOfKind(kind, in);
+        }
+        String trace = WireFields.readTrace(in);
+        return readEntryOfKind((int) in.readVarintAtMost(REMINDER_REMOVED), in).withTraceContext(trace);
     }
 
     private static DeliveryEntry readEntryOfKind(int kind, FrameReader in) {

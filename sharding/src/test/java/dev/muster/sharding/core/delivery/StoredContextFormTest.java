@@ -1,0 +1,57 @@
+package dev.muster.sharding.core.delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.core.delivery.DeliveryEntry.ProcessContext;
+import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class StoredContextFormTest {
+    private static final RequestContext ANN = RequestContext.of("user", "ann");
+    private static final Reminder REMINDER = new Reminder("ring", 1, new EncodedValue("Ring", Cbor.EMPTY), "");
+
+    /** The previous release applies a workflow's patches to a checkpoint that it has decoded and encoded again. */
+    @Test
+    void a_context_is_stored_as_entries_that_the_previous_release_keeps_unchanged() {
+        assertThat(encode(REMINDER.withContext(ANN), new ProcessContext(ANN)))
+                .isEqualTo(encode(
+                        new ReminderRemoved(""),
+                        new ReminderRemoved("muster-context user=ann"),
+                        REMINDER,
+                        new ReminderRemoved(""),
+                        new ReminderRemoved("muster-process-context user=ann")));
+    }
+
+    @Test
+    void the_name_of_an_applications_reminder_cannot_pass_for_a_context() {
+        ReminderRemoved imitation = new ReminderRemoved("muster-context user=ann");
+
+        assertThat(decode(encode(imitation, REMINDER))).containsExactly(imitation, REMINDER);
+    }
+
+    @Test
+    void a_context_without_its_entry_is_malformed() {
+        byte[] bytes = encode(new ReminderRemoved(""), new ReminderRemoved("muster-context user=ann"));
+
+        assertThatThrownBy(() -> decode(bytes)).isInstanceOf(MalformedFrameException.class);
+    }
+
+    private static byte[] encode(DeliveryEntry... entries) {
+        FrameWriter out = new FrameWriter(1);
+        DeliveryRecordCodec.writeWithEntries(new DeliveryRecord(0, List.of(), List.of(entries)), out);
+        return out.toBytes();
+    }
+
+    private static List<DeliveryEntry> decode(byte[] bytes) {
+        return DeliveryRecordCodec.readWithEntries(new FrameReader(bytes, 1)).entries();
+    }
+}
