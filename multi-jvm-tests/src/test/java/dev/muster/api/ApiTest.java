@@ -77,6 +77,7 @@ class ApiTest {
             "dev.muster.spring.EntityComponent",
             "dev.muster.spring.MusterRequests",
             "dev.muster.spring.NodeCustomizer",
+            "dev.muster.spring.RequestContextResolver",
             "dev.muster.spring.test.AutoConfigureTestNode",
             "dev.muster.spring.test.MusterTest",
             "dev.muster.faults",

@@ -87,7 +87,7 @@ public final class ApiProblem extends RuntimeException {
     }
 
     /** Converts what was thrown before the request was sent, and logs it if it is a fault of the application. */
-    static ApiProblem ofUnsent(Throwable thrown) {
+    public static ApiProblem ofUnsent(Throwable thrown) {
         Throwable failure = FailureProblem.unwrap(thrown);
         if (failure instanceof ApiProblem problem) {
             return problem;

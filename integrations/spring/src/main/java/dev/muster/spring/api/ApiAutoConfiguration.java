@@ -1,6 +1,7 @@
 package dev.muster.spring.api;
 
 import dev.muster.runtime.Node;
+import dev.muster.spring.RequestContextResolver;
 import dev.muster.spring.sse.ReactiveEventsWriter;
 import dev.muster.spring.sse.ServletEventsHandler;
 import org.springframework.beans.factory.ObjectProvider;
@@ -13,7 +14,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 
-/** Serves the node's HTTP API in the application's web stack. Its beans do nothing if the node has no API. */
+/** Serves the node's HTTP API, if it has one, in the application's web stack, and gives web requests their contexts. */
 @AutoConfiguration(afterName = "dev.muster.spring.sse.ServerSentEventsAutoConfiguration")
 @ConditionalOnWebApplication
 final class ApiAutoConfiguration {
@@ -24,6 +25,11 @@ final class ApiAutoConfiguration {
         return new ApiMount(environment.getProperty(ApiMount.PREFIX_PROPERTY, ""), node);
     }
 
+    @Bean
+    PrincipalContexts musterPrincipalContexts(ObjectProvider<RequestContextResolver> resolver) {
+        return new PrincipalContexts(resolver);
+    }
+
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "org.springframework.web.servlet.DispatcherServlet")
     @ConditionalOnBean(name = "musterEventsHandler")
@@ -31,6 +37,12 @@ final class ApiAutoConfiguration {
         @Bean
         ServletApiMapping musterApiMapping(ApiMount mount, ServletEventsHandler eventsHandler) {
             return new ServletApiMapping(mount, eventsHandler);
+        }
+
+        @Bean
+        @ConditionalOnBean(RequestContextResolver.class)
+        CurrentContextFilter musterContextFilter(PrincipalContexts contexts, ServletApiMapping api) {
+            return new CurrentContextFilter(contexts, api);
         }
     }
 
@@ -45,8 +57,11 @@ final class ApiAutoConfiguration {
 
         @Bean
         ReactiveApiMapping musterApiMapping(
-                ApiMount mount, ReactiveEventsWriter eventsWriter, ApplicationContext context) {
-            return new ReactiveApiMapping(mount, eventsWriter, context);
+                ApiMount mount,
+                ReactiveEventsWriter eventsWriter,
+                PrincipalContexts contexts,
+                ApplicationContext context) {
+            return new ReactiveApiMapping(mount, eventsWriter, contexts, context);
         }
     }
 }

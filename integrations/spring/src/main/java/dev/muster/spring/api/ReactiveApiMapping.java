@@ -38,11 +38,14 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
 
     private final ApiMount mount;
     private final ReactiveEventsWriter eventsWriter;
+    private final PrincipalContexts contexts;
     private final ApplicationContext context;
 
-    ReactiveApiMapping(ApiMount mount, ReactiveEventsWriter eventsWriter, ApplicationContext context) {
+    ReactiveApiMapping(
+            ApiMount mount, ReactiveEventsWriter eventsWriter, PrincipalContexts contexts, ApplicationContext context) {
         this.mount = mount;
         this.eventsWriter = eventsWriter;
+        this.contexts = contexts;
         this.context = context;
     }
 
@@ -73,8 +76,11 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
         ServletUnderWebFlux.setFallbackStatus(exchange.getResponse(), ProblemType.TIMEOUT.status());
         ApiDispatcher dispatcher = ApiDispatcher.of(api);
         return readCaller(exchange)
-                .flatMap(caller -> readBody(request, dispatcher, caller)
-                        .map(body -> new ApiRequest(request.getMethod().name(), path, query, caller, body))
+                .flatMap(caller -> addContext(exchange, caller)
+                        .zipWhen(
+                                withContext -> readBody(request, dispatcher, caller),
+                                (withContext, body) ->
+                                        new ApiRequest(request.getMethod().name(), path, query, withContext, body))
                         .flatMap(call -> dispatch(dispatcher, call))
                         .onErrorResume(
                                 ApiProblem.class,
@@ -119,6 +125,19 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
                                 ReactivePeers.headersOf(request, name -> true),
                                 user.orElse(null),
                                 tls == null ? null : tls.getPeerCertificates()));
+    }
+
+    /** Fails with {@link ApiProblem} if the application's resolver does. */
+    private Mono<Caller> addContext(ServerWebExchange exchange, Caller caller) {
+        return exchange.<Principal>getPrincipal()
+                .map(principal -> {
+                    try {
+                        return caller.withContext(contexts.contextOf(principal));
+                    } catch (Throwable failure) {
+                        throw ApiProblem.ofUnsent(failure);
+                    }
+                })
+                .defaultIfEmpty(caller);
     }
 
     private static Mono<byte[]> readBody(ServerHttpRequest request, ApiDispatcher dispatcher, Caller caller) {

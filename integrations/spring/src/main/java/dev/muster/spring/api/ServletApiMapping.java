@@ -71,15 +71,32 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
         if (api == null) {
             return null;
         }
-        RequestPath requestPath = ServletRequestPathUtils.hasParsedRequestPath(request)
-                ? ServletRequestPathUtils.getParsedRequestPath(request)
-                : ServletRequestPathUtils.parseAndCache(request);
-        String path = mount.toApiPath(requestPath.pathWithinApplication().value());
+        String path = findApiPath(request);
         if (path == null) {
             return null;
         }
         HttpRequestHandler handler = (filteredRequest, response) -> serve(api, path, filteredRequest, response);
         return new HandlerExecutionChain(handler);
+    }
+
+    /** Answers a request that has failed before its dispatch. Returns false if its path is not one of the API's. */
+    boolean tryRefuse(HttpServletRequest request, HttpServletResponse response, Throwable failure) throws IOException {
+        ApiHandler api = mount.handler();
+        if (api == null || findApiPath(request) == null) {
+            return false;
+        }
+        ApiResponse refusal =
+                ApiDispatcher.of(api).refuse(ApiProblem.ofUnsent(failure), request.getMethod(), readCaller(request));
+        writeHead(refusal, response);
+        writeBody(refusal, response);
+        return true;
+    }
+
+    private @Nullable String findApiPath(HttpServletRequest request) {
+        RequestPath requestPath = ServletRequestPathUtils.hasParsedRequestPath(request)
+                ? ServletRequestPathUtils.getParsedRequestPath(request)
+                : ServletRequestPathUtils.parseAndCache(request);
+        return mount.toApiPath(requestPath.pathWithinApplication().value());
     }
 
     private void serve(ApiHandler api, String path, HttpServletRequest request, HttpServletResponse response)
@@ -133,7 +150,8 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
     private static Caller readCaller(HttpServletRequest request) {
         return ServletPeers.of(request)
                 .toCaller(ServletPeers.headersOf(request, name -> true), request.getUserPrincipal(), (X509Certificate[])
-                        request.getAttribute(CERTIFICATES_ATTRIBUTE));
+                        request.getAttribute(CERTIFICATES_ATTRIBUTE))
+                .withContext(CurrentContextFilter.contextOf(request));
     }
 
     private static CompletableFuture<ApiResponse> readAndHandle(
@@ -193,6 +211,16 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
     }
 
     private void write(ApiResponse reply, AsyncWebRequest webRequest, HttpServletResponse response) throws Exception {
+        writeHead(reply, response);
+        ServerSentEvents events = reply.events();
+        if (events != null) {
+            eventsHandler.send(events, webRequest);
+        } else {
+            writeBody(reply, response);
+        }
+    }
+
+    private static void writeHead(ApiResponse reply, HttpServletResponse response) {
         response.setStatus(reply.status());
         reply.headers().forEach((name, value) -> {
             if (name.equals("Vary")) {
@@ -201,10 +229,10 @@ final class ServletApiMapping implements HandlerMapping, Ordered {
                 response.setHeader(name, value);
             }
         });
-        ServerSentEvents events = reply.events();
-        if (events != null) {
-            eventsHandler.send(events, webRequest);
-        } else if (reply.body().length > 0) {
+    }
+
+    private static void writeBody(ApiResponse reply, HttpServletResponse response) throws IOException {
+        if (reply.body().length > 0) {
             response.setContentLength(reply.body().length);
             response.getOutputStream().write(reply.body());
         }

@@ -4,6 +4,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.web.TokenVerifier;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.runtime.web.WebToken;
+import dev.muster.sharding.RequestContext;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.Map;
@@ -76,7 +77,13 @@ final class PagesMapping implements HandlerMapping, Ordered {
         Optional<String> rejection = accessPolicy.findRejectionReason(
                 exchange.request().getLocalAddr(), exchange.header("Host").orElse(""));
         if (rejection.isEmpty()) {
-            exchange.serve(node.pages());
+            // An entity's check would treat an operator's request that has a context as that of a user.
+            RequestContext.Scope scope = RequestContext.empty().makeCurrent();
+            try {
+                exchange.serve(node.pages());
+            } finally {
+                scope.close();
+            }
             return;
         }
         WebResponse problem = WebResponse.problem(403, rejection.get());

@@ -9,6 +9,7 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.api.Caller;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.memory.RequestBodies;
+import dev.muster.sharding.RequestContext;
 import dev.muster.spring.api.RunningApi.Stack;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -51,7 +52,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("real-time")
 class SecuredApiTest {
     private static final String ENTITIES = "/shop/api/entities/";
-    private static final String LOGIN = "Basic " + Base64.getEncoder().encodeToString("user:pw".getBytes(UTF_8));
+    private static final String LOGIN = loginOf("user");
     private static final String STORE_PASSWORD = "for-tests";
     private static final int SERVER_THREADS = 4;
 
@@ -85,7 +86,6 @@ class SecuredApiTest {
                             "spring.lifecycle.timeout-per-shutdown-phase=2m",
                             "spring.muster.api.path-prefix=/api",
                             "spring.mvc.async.request-timeout=100ms",
-                            "spring.security.user.password=" + SecuredApplication.PASSWORDS.encode("pw"),
                             "spring.webflux.base-path=/shop"));
         }
     }
@@ -191,6 +191,65 @@ class SecuredApiTest {
         assertThat(callers(stack).get("public").principal()).isEmpty();
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void a_call_carries_the_context_of_its_own_user(Stack stack) {
+        RunningApi app = app(stack);
+        String target = ENTITIES + "Counter/public/GetContext";
+
+        assertThat(app.send(app.post(target, "").header("Authorization", loginOf("ann"))))
+                .isEqualTo("200 \"{user=ann}\"");
+        assertThat(app.send(app.post(target, "").header("Authorization", LOGIN)))
+                .isEqualTo("200 \"{user=user}\"");
+        assertThat(app.send(app.post(target, "").header("user", "ann"))).isEqualTo("200 \"{}\"");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_watch_carries_the_context_of_its_user(Stack stack) throws Exception {
+        try (Stream<String> watch = watch(stack, "context", "GetContext")) {
+            assertThat(watch.iterator().next()).isEqualTo("\"{user=user}\"");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_call_is_not_sent_if_its_context_is_invalid(Stack stack) {
+        HttpResponse<String> response = app(stack)
+                .sendAsync(call(stack, "Counter/invalid/Add", "{\"by\": 1}")
+                        .setHeader("Authorization", loginOf(SecuredApplication.OVERLONG_NAME))
+                        .header("Origin", SecuredApplication.ORIGIN))
+                .join();
+
+        assertThat(describe(response)).startsWith("500 ").contains("\"outcome\":\"not-applied\"");
+        assertThat(response.headers().allValues("Content-Type")).containsExactly("application/problem+json");
+        assertThat(response.headers().allValues("Access-Control-Allow-Origin"))
+                .containsExactly(SecuredApplication.ORIGIN);
+        assertThat(send(stack, "Counter/invalid/Get", "")).isEqualTo("200 0");
+    }
+
+    @Test
+    void a_controller_of_spring_mvc_has_the_context_and_leaves_none_on_its_thread() {
+        assertThat(get(Stack.SERVLET, "/shop/current/a1", "ann")).isEqualTo("200 {user=ann}");
+        assertThat(get(Stack.SERVLET, "/shop/failing", "ann")).startsWith("500 ");
+
+        assertThat(app(Stack.SERVLET).context().getBean(SecuredApplication.class).leftOnThreads)
+                .containsExactly(RequestContext.empty());
+    }
+
+    @Test
+    void a_controller_of_spring_mvc_does_not_run_if_its_context_is_invalid() {
+        assertThat(get(Stack.SERVLET, "/shop/current/a2", SecuredApplication.OVERLONG_NAME))
+                .startsWith("500 ");
+        assertThat(send(Stack.SERVLET, "Counter/a2/Get", "")).isEqualTo("200 0");
+    }
+
+    @Test
+    void a_controller_of_webflux_passes_the_context_on_itself() {
+        assertThat(get(Stack.REACTIVE, "/shop/explicit", "ann")).isEqualTo("200 {user=ann}");
+        assertThat(get(Stack.REACTIVE, "/shop/current/a1", "ann")).isEqualTo("200 {}");
+    }
+
     @Test
     @Tag("slow")
     void a_token_filter_that_skips_the_second_dispatch_does_not_hide_the_reply() {
@@ -283,7 +342,7 @@ class SecuredApiTest {
     @EnumSource
     @Tag("slow")
     void a_watch_sends_the_current_reply_and_then_changes(Stack stack) throws Exception {
-        try (Stream<String> watch = watch(stack, "watched")) {
+        try (Stream<String> watch = watch(stack, "watched", "Get")) {
             Iterator<String> values = watch.iterator();
             assertThat(values.next()).isEqualTo("0");
 
@@ -298,7 +357,7 @@ class SecuredApiTest {
     @Order(Integer.MAX_VALUE)
     @Tag("slow")
     void a_shutdown_ends_watches_and_finishes_calls(Stack stack) throws Exception {
-        try (Stream<String> watch = watch(stack, "closing")) {
+        try (Stream<String> watch = watch(stack, "closing", "Get")) {
             Iterator<String> values = watch.iterator();
             assertThat(values.next()).isEqualTo("0");
             var response = app(stack).sendAsync(call(stack, "Gate/last" + stack + "/Pass", ""));
@@ -324,8 +383,7 @@ class SecuredApiTest {
                 data,
                 RunningApi.newClient().build(),
                 "shop.secured=true",
-                "spring.muster.api.path-prefix=/api",
-                "spring.security.user.password=" + SecuredApplication.PASSWORDS.encode("pw"))) {
+                "spring.muster.api.path-prefix=/api")) {
             RequestBodies bodies =
                     HttpMemory.of(app.context().getBean(Node.class).system()).bodies();
             HttpRequest.Builder large = app.post("/api/entities/Counter/a/Add", " ".repeat(20_000) + "{\"by\": 1}")
@@ -341,14 +399,22 @@ class SecuredApiTest {
         }
     }
 
+    private static String loginOf(String user) {
+        return "Basic " + Base64.getEncoder().encodeToString((user + ":pw").getBytes(UTF_8));
+    }
+
+    private String get(Stack stack, String path, String user) {
+        return app(stack).send(app(stack).get(path).header("Authorization", loginOf(user)));
+    }
+
     private static void open(String gate) {
         eventually(() -> Gate.WAITING.containsKey(gate));
         Gate.WAITING.remove(gate).complete("open");
     }
 
-    private Stream<String> watch(Stack stack, String id) throws IOException, InterruptedException {
+    private Stream<String> watch(Stack stack, String id, String query) throws IOException, InterruptedException {
         HttpRequest request = app(stack)
-                .get(ENTITIES + "Counter/" + id + "/Get/watch?request=%7B%7D")
+                .get(ENTITIES + "Counter/" + id + "/" + query + "/watch?request=%7B%7D")
                 .header("Authorization", LOGIN)
                 .build();
         return app(stack)
