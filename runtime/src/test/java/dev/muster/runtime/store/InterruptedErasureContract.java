@@ -82,6 +82,11 @@ abstract class InterruptedErasureContract {
                 .anyMatch(attempt -> leftovers.contains(Secrets.markerOf(attempt.id())));
     }
 
+    @Test
+    void request_contexts_survive_a_restart_but_not_an_erasure() {
+        StoredContexts.assertKeptUntilErasure(this::stored, this::readAllTables);
+    }
+
     /** Erases one entity after another, each with a later interruption, until an erasure has no call left for it. */
     private void interruptEachCall(Node node, Secrets secrets, Kind kind, Mode mode) {
         for (int callsBefore = 0; ; callsBefore++) {

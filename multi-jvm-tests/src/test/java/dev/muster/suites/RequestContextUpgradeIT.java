@@ -1,0 +1,136 @@
+package dev.muster.suites;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.persistence.EventOffset;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Workflow;
+import dev.muster.suites.Guestbook.Tour;
+import dev.muster.testkit.Cluster;
+import dev.muster.testkit.ClusterNode;
+import dev.muster.testkit.ClusterTest;
+import dev.muster.testkit.Release;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Request contexts beside the previous release of Muster, which has none. */
+@Tag("slow")
+class RequestContextUpgradeIT {
+    private static final List<String> IDS =
+            IntStream.range(0, 24).mapToObj(index -> "book-" + index).toList();
+
+    /** The larger tour has a patch log. */
+    private static final List<Integer> TOURS = List.of(2, 20);
+
+    /** The replies to the asks that this JVM's node has sent with a context. */
+    private static final List<CompletableFuture<String>> REPLIES = new CopyOnWriteArrayList<>();
+
+    @BeforeAll
+    static void unpack() throws IOException, InterruptedException {
+        FormerMuster.unpack(FormerMuster.PREVIOUS);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 2,
+            setup = Guestbook.Setup.class,
+            release = FormerMuster.PREVIOUS,
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
+    void a_request_with_a_context_waits_until_the_last_old_node_is_replaced(Cluster cluster) {
+        cluster.awaitAllUp();
+        ClusterNode upgraded = cluster.node("n2");
+        UpgradeInFlightIT.replace(cluster, upgraded, Release.present());
+        cluster.await(
+                "both releases own entities",
+                Cluster.PATIENCE,
+                () -> upgraded.<List<String>>call(node -> IDS.stream()
+                                .map(id -> node.entity(Guestbook.class, id).await(new Guestbook.WhoAmI()))
+                                .toList())
+                        .containsAll(List.of(RequestUsers.NOBODY, RequestUsers.UNSUPPORTED)));
+
+        upgraded.run(node -> IDS.forEach(id -> {
+            EntityRef<Guestbook> book = RequestUsers.as("ann", node.entity(Guestbook.class, id));
+            Duration timeout = Duration.ofMinutes(10);
+            REPLIES.add(book.ask(new Guestbook.Sign("ask"), timeout).toCompletableFuture());
+            REPLIES.add(
+                    book.once("key").ask(new Guestbook.Sign("once"), timeout).toCompletableFuture());
+        }));
+        cluster.during(
+                "only requests without a context are served",
+                Duration.ofSeconds(5),
+                () -> cluster.nodes().stream().allMatch(node -> read(node, IDS).isEmpty())
+                        && upgraded.<Boolean>call(node -> REPLIES.stream().noneMatch(CompletableFuture::isDone)));
+        UpgradeInFlightIT.replace(cluster, cluster.node("n1"), Release.present());
+
+        assertThat(upgraded.<List<String>>call(
+                        node -> REPLIES.stream().map(CompletableFuture::join).toList()))
+                .hasSize(2 * IDS.size())
+                .containsOnly("ann");
+        assertThat(read(upgraded, IDS)).hasSize(2 * IDS.size()).containsOnly("ask:ann", "once:ann");
+    }
+
+    @Test
+    @ClusterTest(nodes = 1, setup = Guestbook.Setup.class, release = FormerMuster.PREVIOUS)
+    void the_previous_release_opens_what_was_stored_with_contexts(Cluster cluster) {
+        cluster.awaitAllUp();
+        ClusterNode only = cluster.node("n1");
+        UpgradeInFlightIT.replace(cluster, only, Release.present());
+        only.run(node -> {
+            RequestUsers.as("ann", node.entity(Guestbook.class, "events")).await(new Guestbook.Sign("event"));
+            RequestUsers.as("ann", node.entity(Guestbook.class, "host")).await(new Guestbook.Invite("guest"));
+            RequestUsers.as("ann", node.entity(Guestbook.class, "alarm")).await(new Guestbook.Remind());
+            TOURS.forEach(guests ->
+                    RequestUsers.as("ann", node.entity(Tour.class, "" + guests)).await(Workflow.start(guests)));
+        });
+        cluster.await(
+                "only the last guests are missing",
+                Cluster.PATIENCE,
+                () -> read(only, List.of("tour-of-2", "tour-of-20")).size() == 20);
+
+        UpgradeInFlightIT.replace(cluster, only, Release.of(Path.of(FormerMuster.PREVIOUS)));
+        only.run(node -> Gate.open());
+
+        List<String> waiting = List.of("guest", "alarm", "last-of-2", "last-of-20");
+        cluster.await(
+                "the stored work is done",
+                Cluster.PATIENCE,
+                () -> read(only, waiting).size() >= waiting.size());
+        assertThat(read(only, waiting))
+                .containsExactly(
+                        "message:unsupported", "reminder:unsupported", "guest:unsupported", "guest:unsupported");
+        assertThat(read(only, List.of("events", "host"))).containsExactly("event:ann", "invited:ann", "snapshot:ann");
+        assertThat(only.<List<String>>call(node -> TOURS.stream()
+                        .map(guests -> node.entity(Tour.class, "" + guests)
+                                .await(Workflow.<Tour, Integer>end())
+                                .phase()
+                                .name())
+                        .toList()))
+                .containsExactly("DONE", "DONE");
+        assertThat(only.<List<String>>call(node -> new ArrayList<>(node.eventsOf(Guestbook.class)
+                        .after(EventOffset.START)
+                        .filter(stored -> !stored.isGap())
+                        .map(stored -> stored.event().line())
+                        .filter(line -> line.endsWith(":ann"))
+                        .take(23)
+                        .runWith(Sink.seq(), node.system())
+                        .toCompletableFuture()
+                        .join())))
+                .containsOnly("event:ann", "invited:ann", "snapshot:ann", "guest:ann");
+    }
+
+    private static List<String> read(ClusterNode reader, List<String> ids) {
+        return reader.call(node -> ids.stream()
+                .flatMap(id -> node.entity(Guestbook.class, id).await(new Guestbook.Read()).stream())
+                .toList());
+    }
+}
