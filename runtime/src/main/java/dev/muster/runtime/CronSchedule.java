@@ -1,5 +1,6 @@
 package dev.muster.runtime;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.runtime.schedule.Schedule;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
@@ -59,7 +60,10 @@ public final class CronSchedule {
         return new CronSchedule(definition.withoutBacklog());
     }
 
-    Schedule<?> definition() {
+    /** Returns a schedule whose requests carry a context, such as a tenant. By default, they have none. */
+public CronSchedule withContext(RequestContext context) { return new CronSchedule(definition.withContext(context)); }
+
+Schedule<?> definition() {
         return definition;
     }
 

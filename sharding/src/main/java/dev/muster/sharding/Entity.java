@@ -189,9 +189,8 @@ public abstract class Entity<E extends Entity<E>> {
      * }</pre>
      *
      * <p>Timers, reminders, pipes and the replies to outbox messages are not checked. A retry with an idempotency key is
-     * checked before it gets the stored reply, and fails with {@link RequestForgotten} if it is refused. In a workflow,
-     * repairs and {@link Workflow#describeRun} are checked only if they have a context, so that an operator can send
-     * them.
+     * checked before it gets the stored reply, and fails with {@link RequestForgotten} if it is refused. The
+     * repairs of {@code muster ctl} are not checked either.
      *
      * @param check runs on the entity's thread and may read its state, but must not change or send anything. If it
      *     throws anything else, the request fails with {@link EntityFailed}, and the entity keeps running
@@ -201,13 +200,13 @@ public abstract class Entity<E extends Entity<E>> {
     protected void checkRequests(BiConsumer<? super Request<E, ?>, RequestContext> check) {
         Objects.requireNonNull(check, "the check must not be null");
         runtime.setRequestCheck((request, context) -> {
-            if (isSubjectToCheck(request, context)) {
+            if (isSubjectToCheck(request)) {
                 check.accept((Request<E, ?>) request, context);
             }
         });
     }
 
-    boolean isSubjectToCheck(Object request, RequestContext context) {
+    boolean isSubjectToCheck(Object request) {
         return true;
     }
 

@@ -132,19 +132,28 @@ public final class RequestContext {
 
     /** Runs code on the calling thread with this context as the current one, and returns its result. */
     public <T extends @Nullable Object> T call(Supplier<T> code) {
-        Scope scope = makeCurrent();
+        RequestContext previous = replaceCurrent(this);
         try {
             return code.get();
         } finally {
-            scope.close();
+            replaceCurrent(previous); // This also ends any scope that the code has left open.
         }
+    }
+
+    /** Every request to an entity passes here, so the common case writes nothing. */
+    @SuppressWarnings("ReferenceEquality")
+    private static RequestContext replaceCurrent(RequestContext next) {
+        RequestContext previous = current();
+        if (previous != next) {
+            CURRENT.set(next.isEmpty() ? null : next);
+        }
+        return previous;
     }
 
     /** Makes this the current context of the calling thread until the result is closed, as a servlet filter would. */
     public Scope makeCurrent() {
-        RequestContext previous = CURRENT.get();
-        CURRENT.set(isEmpty() ? null : this);
-        return () -> CURRENT.set(previous);
+        RequestContext previous = replaceCurrent(this);
+return () -> replaceCurrent(previous);
     }
 
     /** Checks the form of a key, and returns it. */

@@ -204,30 +204,17 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         addHandler(Forget.class, request -> runner.onForget());
     }
 
+    /** These messages keep a workflow going, and no application can send them. */
+    @Override
+    final boolean isSubjectToCheck(Object request) {
+        return !(request instanceof Returned<?, ?> || request instanceof Inherit<?, ?> || request instanceof ChildEnded<?, ?>
+                || request instanceof UndoChild<?, ?> || request instanceof ReleaseChild<?, ?>);
+    }
+
     /**
      * Registers a handler like {@link #on}, which cannot be used here because it does not accept the class literal of a
      * generic record.
      */
-    /** Muster's own messages keep a workflow going, and an operator's requests have no context. */
-    @Override
-    final boolean isSubjectToCheck(Object request, RequestContext context) {
-        if (request instanceof Returned<?, ?>
-                || request instanceof Inherit<?, ?>
-                || request instanceof ChildEnded<?, ?>
-                || request instanceof UndoChild<?, ?>
-                || request instanceof ReleaseChild<?, ?>) {
-            return false;
-        }
-        return !context.isEmpty()
-                || !(request instanceof Describe<?, ?>
-                        || request instanceof PreviewRepairs<?, ?>
-                        || request instanceof Retry<?, ?>
-                        || request instanceof Skip<?, ?>
-                        || request instanceof SkipTo<?, ?>
-                        || request instanceof Undo<?, ?>
-                        || request instanceof UndoAssumingNoEffect<?, ?>);
-    }
-
     @SuppressWarnings("unchecked") // Handlers are selected by class, and every instance would keep a wrapper for each.
     private <Q> void addHandler(Class<Q> type, Function<Q, Effect<?>> handler) {
         runtime().addRequestHandler(type, (Function<Object, Effect<?>>) handler);
@@ -778,8 +765,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /** Gives the {@link WorkflowRuntime} access to this workflow's protected and package-private members. */
     private final class RunnerHost implements WorkflowHost<W, P> {
         @Override
-        public void sendRetryToSelf() {
-            self().withContext(RequestContext.empty()).tell(new Retry<W, P>());
+        public void sendRetryToSelf(RequestContext context) { self().withContext(context).tell(new Retry<W, P>());
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.muster.runtime.admin;
 
+import dev.muster.sharding.bridge.OutsideCalls;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.feature.NodeServices;
@@ -295,7 +296,7 @@ final class WorkflowEndpoints {
     private <R> R ask(EntityType<?> type, String id, Request<AnyWorkflow, R> request) {
         EntityRef<AnyWorkflow> workflow = node.sharding().entity((Class<AnyWorkflow>) type.type(), id);
         try {
-            return workflow.ask(request, ASK_TIMEOUT).toCompletableFuture().join();
+            return OutsideCalls.askUnchecked(workflow, request, ASK_TIMEOUT).toCompletableFuture().join();
         } catch (CompletionException failed) {
             throw failed.getCause() instanceof EntityException cause ? cause : failed;
         }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.sharding.Entity;
@@ -16,23 +17,25 @@ import java.util.function.BiConsumer;
 final class CollectingSender<M> implements Sender {
     /** Validates a message and converts it to the form in which it is collected. */
     interface Converter<M> {
-        <E extends Entity<E>> M convert(Class<E> type, String id, Request<E, ?> message);
+        <E extends Entity<E>> M convert(Class<E> type, String id, Request<E, ?> message, RequestContext context);
     }
 
     private final Converter<M> converter;
-    private final List<M> messages = new ArrayList<>();
+    private final RequestContext eventContext;
+private final List<M> messages = new ArrayList<>();
 
     @GuardedBy("this")
     private boolean isClosed;
 
-    private CollectingSender(Converter<M> converter) {
+    private CollectingSender(Converter<M> converter, RequestContext eventContext) {
+this.eventContext = eventContext;
         this.converter = converter;
     }
 
     /** Runs a consumer's function for one event and returns the messages that it sent. */
     static <V, M> List<M> collectMessages(
             BiConsumer<? super EntityEvent<V>, ? super Sender> function, EntityEvent<V> event, Converter<M> converter) {
-        CollectingSender<M> sender = new CollectingSender<>(converter);
+        CollectingSender<M> sender = new CollectingSender<>(converter, RequestContext.of(event.context()));
         try {
             function.accept(event, sender);
         } finally {
@@ -42,11 +45,31 @@ final class CollectingSender<M> implements Sender {
     }
 
     @Override
-    public synchronized <E extends Entity<E>> void send(Class<E> type, String id, Request<E, ?> message) {
+    public <E extends Entity<E>> void send(Class<E> type, String id, Request<E, ?> message) {
+        collect(type, id, message, eventContext);
+    }
+
+    @Override
+    public Sender withContext(RequestContext context) {
+        Objects.requireNonNull(context, "the context must not be null");
+        return new Sender() {
+            @Override
+            public <E extends Entity<E>> void send(Class<E> type, String id, Request<E, ?> message) {
+                collect(type, id, message, context);
+            }
+
+            @Override
+            public Sender withContext(RequestContext other) {
+                return CollectingSender.this.withContext(other);
+            }
+        };
+    }
+
+    private synchronized <E extends Entity<E>> void collect(Class<E> type, String id, Request<E, ?> message, RequestContext context) {
         if (isClosed) {
             throw new IllegalStateException("a consumer must send its messages before its function returns");
         }
-        messages.add(converter.convert(type, id, Objects.requireNonNull(message, "the message must not be null")));
+        messages.add(converter.convert(type, id, Objects.requireNonNull(message, "the message must not be null"), context));
     }
 
     private synchronized void close() {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
@@ -28,4 +29,11 @@ public interface Sender {
      * @throws IllegalStateException if the consumer's function has already returned
      */
     <E extends Entity<E>> void send(Class<E> type, String id, Request<E, ?> message);
+
+    /**
+     * Returns a sender whose messages carry a context. By default, they carry the one that is stored with the event. An
+     * erasure has none.
+     */
+    default Sender withContext(RequestContext context) {
+        throw new UnsupportedOperationException("this Sender does not support withContext(...)"); }
 }

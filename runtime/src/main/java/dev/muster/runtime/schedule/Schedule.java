@@ -1,5 +1,6 @@
 package dev.muster.runtime.schedule;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.core.delivery.Recurrence;
@@ -24,7 +25,7 @@ public record Schedule<E extends Entity<E>>(
         Class<E> type,
         Function<Instant, Job<E>> jobs,
         @Nullable Job<E> fixedJob,
-        boolean allowsBacklog) {
+        boolean allowsBacklog, RequestContext context) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]{1,100}");
 
     /** The request of an occurrence, and its receiver. */
@@ -47,7 +48,7 @@ public record Schedule<E extends Entity<E>>(
     public static <E extends Entity<E>> Schedule<E> fixed(
             String name, String cron, ZoneId zone, Class<E> type, String id, Request<E, ?> request) {
         Job<E> job = new Job<>(type, id, request);
-        return new Schedule<>(name, parse(cron, zone), type, occurrence -> job, job, true);
+        return new Schedule<>(name, parse(cron, zone), type, occurrence -> job, job, true, RequestContext.empty());
     }
 
     public static <E extends Entity<E>> Schedule<E> computed(
@@ -61,7 +62,7 @@ public record Schedule<E extends Entity<E>>(
         Objects.requireNonNull(request, "request");
         Function<Instant, Job<E>> jobs = occurrence ->
                 new Job<E>(type, id.apply(occurrence.atZone(zone)), request.apply(occurrence.atZone(zone)));
-        return new Schedule<>(name, parse(cron, zone), type, jobs, null, true);
+        return new Schedule<>(name, parse(cron, zone), type, jobs, null, true, RequestContext.empty());
     }
 
     private static Recurrence parse(String cron, ZoneId zone) {
@@ -69,6 +70,9 @@ public record Schedule<E extends Entity<E>>(
     }
 
     public Schedule<E> withoutBacklog() {
-        return new Schedule<>(name, recurrence, type, jobs, fixedJob, false);
+        return new Schedule<>(name, recurrence, type, jobs, fixedJob, false, context); }
+
+    public Schedule<E> withContext(RequestContext newContext) {
+        return new Schedule<>(name, recurrence, type, jobs, fixedJob, allowsBacklog, Objects.requireNonNull(newContext, "context"));
     }
 }

@@ -84,8 +84,7 @@ final class ScheduleDriver<E extends Entity<E>> {
     private void send(Advance call, long failures) {
         Object unused = CompletableFuture.completedFuture(call)
                 .thenCompose(request -> host.entities()
-                        .entity(ScheduleEntity.class, schedule.name())
-                        .ask(request))
+                        .entity(ScheduleEntity.class, schedule.name()).withContext(schedule.context()).ask(request))
                 .whenComplete((millis, failure) -> {
                     if (failure != null) {
                         retry(failure, failures);

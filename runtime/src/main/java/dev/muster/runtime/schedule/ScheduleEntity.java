@@ -1,5 +1,6 @@
 package dev.muster.runtime.schedule;
 
+import dev.muster.sharding.bridge.OutsideCalls;
 import dev.muster.runtime.schedule.Schedule.Job;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
@@ -226,7 +227,7 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
     @SuppressWarnings("unchecked") // The receiver is a workflow.
     private <E extends Entity<E>> CompletionStage<WorkflowStatus> statusOf(Class<E> type, String workflowId) {
         Request<?, WorkflowStatus> query = Workflow.status();
-        return entity(type, workflowId).ask((Request<E, WorkflowStatus>) query);
+        return OutsideCalls.askUnchecked(entity(type, workflowId), (Request<E, WorkflowStatus>) query, null);
     }
 
     private @Nullable EntityType<?> findType(Terms terms) {

@@ -1,5 +1,12 @@
 package dev.muster.runtime.context;
 
+import dev.muster.runtime.CronSchedule;
+import dev.muster.sharding.bridge.OutsideCalls;
+import dev.muster.sharding.testkit.simulation.CurrentSimulation;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.HashSet;
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -101,22 +108,98 @@ class RequestContextTest {
                             .await(Workflow.<Audit, Audit.Plan>awaitResult())
                             .plan()
                             .seen())
-                    .hasSize(6)
-                    .containsOnly("ann");
+                    .containsExactly("ann", "approved by bob", "ann", "ann", "ann", "ann", "ann");
+assertThat(audit.withContext(BOB).await(new Audit.WhoAmI())).isEqualTo("bob");
         });
     }
 
     @Test
-    void an_operator_can_repair_a_workflow_whose_check_needs_a_user() {
+    void a_repair_without_a_context_is_checked_unless_an_operator_sends_it() {
         try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
             EntityRef<Audit> audit = kit.entity(Audit.class, "w");
             audit.withContext(ANN).await(Workflow.start(new Audit.Plan("a", false, List.of())));
 
-            assertThatThrownBy(() -> audit.await(Workflow.status())).hasMessage("sign in first");
-            audit.await(Workflow.undo("stuck"));
+            assertThatThrownBy(() -> audit.await(Workflow.undo("forged"))).hasMessage("sign in first");
+            kit.await(OutsideCalls.askUnchecked(CurrentSimulation.entity(Audit.class, "w"), Workflow.undo("stuck"), null));
             kit.advance(Duration.ofMinutes(1));
 
-            assertThat(audit.await(Workflow.describeRun()).status().phase()).isEqualTo(WorkflowStatus.Phase.UNDONE);
+            assertThat(audit.withContext(ANN).await(Workflow.<Audit, Audit.Plan>status()).phase()).isEqualTo(WorkflowStatus.Phase.UNDONE);
+        }
+    }
+
+    @Test
+    void a_permission_that_ends_cuts_off_watches_but_not_the_child_that_is_running() {
+        Set<String> revoked = new HashSet<>();
+        Node.Builder application = Node.named("contexts").entity(Ledger.class, Ledger::new).entity(Audit.class, () -> new Audit(revoked));
+        try (ApplicationKit kit = ApplicationKit.of(application, 1)) {
+            EntityRef<Audit> audit = kit.entity(Audit.class, "w").withContext(ANN);
+            Audit.Plan plan = new Audit.Plan("a", false, List.of());
+            audit.await(Workflow.start(plan));
+            audit.await(new Audit.Approve());
+            kit.advance(Duration.ofMinutes(90));
+            Collected<String> earlier = kit.collect(audit.watch(new Audit.WhoAmI()));
+            kit.advance(Duration.ofSeconds(1));
+
+            revoked.add("ann");
+            Collected<String> later = kit.collect(audit.watch(new Audit.WhoAmI()));
+            kit.advance(Duration.ofSeconds(1));
+
+            assertThat(earlier.failure()).containsInstanceOf(RequestRejected.class);
+            assertThat(later.failure()).containsInstanceOf(RequestRejected.class);
+            assertThatThrownBy(() -> audit.await(Workflow.run(plan))).isInstanceOf(RequestForgotten.class);
+            kit.advance(Duration.ofHours(1));
+            assertThat(audit.withContext(BOB).await(Workflow.<Audit, Audit.Plan>status()).phase()).isEqualTo(WorkflowStatus.Phase.DONE);
+        }
+    }
+
+    @Test
+    void a_retry_with_another_correlation_id_does_not_erase_the_entity_again() {
+        ApplicationKit.explore(20, RequestContextTest::application, kit -> {
+            ledger(kit, "a", ANN).await(new Ledger.Claim("acme"));
+            Instant firstTried = kit.now();
+            // A slow write makes the other requests queue behind it.
+            ledger(kit, "a", ANN).tell(new Note("first"));
+            CompletionStage<Void> first = ledger(kit, "a", ANN.with("call", "1")).once("close", firstTried).ask(new Ledger.Erase());
+            CompletionStage<String> note = ledger(kit, "a", ANN).ask(new Note("kept"));
+            CompletionStage<Void> retry = ledger(kit, "a", ANN.with("call", "2")).once("close", firstTried).ask(new Ledger.Erase());
+            CompletionStage<Void> foreign = ledger(kit, "a", BOB).once("close", firstTried).ask(new Ledger.Erase());
+
+            kit.await(first);
+            kit.await(note);
+            kit.await(retry);
+            assertThatThrownBy(() -> kit.await(foreign)).hasCauseInstanceOf(RequestForgotten.class);
+            assertThat(notes(kit, "a")).containsExactly("kept:ann");
+        });
+    }
+
+    @Test
+    void a_scope_that_a_handler_leaves_open_ends_with_it() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            kit.entity(Ledger.class, "a").await(new Ledger.LeaveScopeOpen());
+
+            assertThat(kit.entity(Ledger.class, "b").await(new Ledger.WhoAmI())).isEqualTo("nobody");
+        }
+    }
+
+    @Test
+    void schedules_and_erasure_handlers_can_send_a_context() {
+        Node.Builder application = application()
+                .schedule(CronSchedule.of("audits", "0 */6 * * *", ZoneOffset.UTC, Audit.class, time -> "at-" + time.getHour(),
+                                time -> Workflow.start(new Audit.Plan("scheduled", true, List.of())))
+                        .withoutBacklog()
+                        .withContext(RequestContext.of("user", "cron")))
+                .consumer("cleanup", Ledger.class, (event, to) -> {}, (erasure, to) -> {
+                    to.withContext(ANN).send(Ledger.class, "derived", new Note("erased"));
+                    to.send(Ledger.class, "derived", new Note("plain"));
+                });
+        try (ApplicationKit kit = ApplicationKit.of(application, 1)) {
+            ledger(kit, "a", ANN).await(new Note("personal"));
+            kit.advance(Duration.ofMinutes(1));
+            ledger(kit, "a", ANN).await(new Ledger.Erase());
+            kit.advance(Duration.ofHours(19));
+
+            assertThat(notes(kit, "scheduled")).containsExactly("step:cron", "step:cron", "step:cron");
+            assertThat(notes(kit, "derived")).containsExactly("erased:ann", "plain:nobody");
         }
     }
 

@@ -1,5 +1,7 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
@@ -18,7 +20,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * An encoded request together with the address of the entity to which a {@link Forwarder} must send it.
  *
- * @param type the receiver's entity type name
+ * @param type the receiver's entity type name, followed by a line break and the request context if there is one. A
+ *     component for that would change the forwarder's protocol
  * @param id the receiver's entity id
  * @param name the request's wire name
  * @param value the encoded request, which must not be modified
@@ -31,13 +34,12 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
      *
      * @throws UnserializableMessage if the request is not part of the entity's protocol or cannot be encoded
      */
-    public static <E extends Entity<E>> ForwardedMessage of(EntityRef<E> to, Request<E, ?> request) {
-        OutboxTarget receiver = (OutboxTarget) to;
+    public static <E extends Entity<E>> ForwardedMessage of(EntityRef<E> to, Request<E, ?> request, RequestContext context) { OutboxTarget receiver = (OutboxTarget) to;
         EncodedValue encoded = receiver.encodeRequest(request);
         // The forwarder may run on a node of another release, and passes the bytes on without converting them.
         receiver.requireReadable(WireNames.nameOf(Forwarder.class), encoded);
         return new ForwardedMessage(
-                receiver.entityName().type(),
+                receiver.entityName().type() + (context.isEmpty() ? "" : "\n" + ContextText.encode(context)),
                 receiver.entityName().id(),
                 encoded.name(),
                 encoded.cbor().bytes());
@@ -63,17 +65,29 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
         return new PreEncodedRef(this);
     }
 
+    public RequestContext context() {
+        int end = type.indexOf('\n');
+        return end < 0 ? RequestContext.empty() : ContextText.decode(type.substring(end + 1));
+    }
+
+    private String typeName() {
+        int end = type.indexOf('\n');
+        return end < 0 ? type : type.substring(0, end);
+    }
+
     /** Leaves out the bytes, whose default text differs between runs. */
     @Override
     public String toString() {
-        return name + " to " + type + " [" + id + "]";
+        return name + " to " + typeName() + " [" + id + "]";
     }
 
     private record PreEncodedRef(ForwardedMessage forwarded) implements EntityRef<Forwarder>, OutboxTarget {
         @Override
         public EntityName entityName() {
-            return new EntityName(forwarded.type(), forwarded.id());
-        }
+            return new EntityName(forwarded.typeName(), forwarded.id()); }
+
+@Override
+public RequestContext contextToSend() { return forwarded.context(); }
 
         @Override
         public EncodedValue encodeRequest(Object ignored) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
@@ -51,6 +52,11 @@ public final class OutsideCalls {
     public static <E extends Entity<E>, R> CompletionStage<R> query(
             EntityRef<E> entity, Request<E, R> query, @Nullable Duration timeout, Tracer.@Nullable Parent parent) {
         return targetOf(entity).queryFromOutside(query, timeout, parent);
+    }
+
+    /** Like {@link #ask}, for Muster's own supervision of a workflow. The entity's {@code checkRequests} does not run. */
+    public static <E extends Entity<E>, R> CompletionStage<R> askUnchecked(EntityRef<E> entity, Request<E, R> request, @Nullable Duration timeout) {
+        return targetOf(entity.withContext(RequestContext.empty())).askUnchecked(request, timeout);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.muster.sharding.spi;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
@@ -16,7 +17,7 @@ import java.time.Instant;
 public interface WorkflowHost<W extends Workflow<W, P>, P> {
     EntityRef<W> self();
 
-    void sendRetryToSelf();
+    void sendRetryToSelf(RequestContext context);
 
     /** Returns the workflow's {@code now()}, which a subclass may override. */
     Instant now();

@@ -347,7 +347,7 @@ final class ServiceCalls {
     /** Sends {@link Workflow#retry} to this workflow, which reactivates it if it has been passivated. Thread safe. */
     void sendRetryToSelf() {
         try {
-            context.host().sendRetryToSelf();
+            context.host().sendRetryToSelf(context.ownContext());
         } catch (EntityException unsent) { // The next reminder or redelivery has the same effect.
             LOG.debug("Failed to send a retry request to workflow {}: [{}]", context.name(), unsent.toString());
         }

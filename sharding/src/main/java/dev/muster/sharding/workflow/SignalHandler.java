@@ -70,7 +70,7 @@ final class SignalHandler<P> {
             saga.onSignal(step.name(), context.nowMillis());
             return transition.toWrite().thenDone();
         }
-        if (!mustStore && isCurrent(step) && transition.applySignal(signal)) {
+        if (!mustStore && isCurrent(step) && transition.applySignal(signal, context.inputContext())) {
             return transition.toWrite().thenDone();
         }
 
@@ -150,7 +150,7 @@ final class SignalHandler<P> {
                 && !context.signals().contains(name)) {
             write.remind(WorkflowReminders.ERASURE_REMINDER, retention, Workflow.forget());
         }
-        context.signals().store(write, name, signal, context.nowMillis() - progress.sinceMillis());
+        context.signals().store(write, name, signal, context.inputContext(), context.nowMillis() - progress.sinceMillis());
         return write.thenDone();
     }
 }

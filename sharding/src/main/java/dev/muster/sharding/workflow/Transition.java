@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.UnserializableMessage;
@@ -359,11 +360,11 @@ final class Transition<P> {
     /**
      * Completes the current step with a signal, or makes the workflow stuck. Returns whether the step has completed.
      */
-    boolean applySignal(Object signal) {
+    boolean applySignal(Object signal, RequestContext ofSender) {
         SignalCase<P> signalCase = Objects.requireNonNull(main.definition()).findSignalCase(signal);
         String failure = signalCase == null
                 ? "the step no longer waits for the signal that was stored for it"
-                : keep(main, signal).failure();
+                : ofSender.call(() -> keep(main, signal)).failure();
         if (signalCase != null && failure == null) {
             main.saga()
                     .onStepSucceeded(
@@ -631,7 +632,7 @@ final class Transition<P> {
                             + main.progress().step() + "]: " + StepInvoker.describeFailure(unreadable));
             return true;
         }
-        if (applySignal(signal)) {
+        if (applySignal(signal, context.signals().contextOf(name))) {
             usedSignals.add(name);
         }
         return true;

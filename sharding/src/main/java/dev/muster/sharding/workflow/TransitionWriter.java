@@ -44,8 +44,7 @@ final class TransitionWriter<P> {
 
     Persisted<WorkflowState<P>> prepareWrite() {
         Persisted<WorkflowState<P>> write = context.host().prepareSave(after);
-        if (!context.storedState().isStarted()
-                && after.isStarted()
+        if (context.storedState().plan() == null && after.plan() != null
                 && !RequestContext.current().isEmpty()) {
             context.behavior()
                     .sideEffects()

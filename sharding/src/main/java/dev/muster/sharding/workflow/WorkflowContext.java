@@ -1,5 +1,7 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
@@ -39,6 +41,10 @@ final class WorkflowContext<P> {
     /** The origin that has arrived from a parent, which the next write stores. */
     private @Nullable WorkflowOrigin receivedOrigin;
 
+    private final Supplier<@Nullable DeliveryTracker> tracker;
+    private RequestContext inputContext = RequestContext.empty();
+    private volatile RequestContext ownContext = RequestContext.empty();
+
     WorkflowContext(
             EntityBehavior behavior,
             WorkflowHost<?, P> host,
@@ -47,6 +53,7 @@ final class WorkflowContext<P> {
             Supplier<@Nullable DeliveryTracker> tracker) {
         this.behavior = behavior;
         this.host = host;
+this.tracker = tracker;
         this.definition = definition;
         this.name = new EntityName(protocol.name(), behavior.id());
         this.invoker = new StepInvoker(name, protocol);
@@ -95,6 +102,23 @@ final class WorkflowContext<P> {
 
     private @Nullable EncodedReply rejectionIfUnknown() {
         return storedState().plan() == null ? WorkflowRejections.unknown(name) : null;
+    }
+
+    void onInput(RequestContext ofInput) {
+        DeliveryTracker current = tracker.get();
+        DeliveryState stored = current == null ? null : current.state();
+        inputContext = ofInput;
+        ownContext = storedState().plan() == null ? ofInput : stored == null ? RequestContext.empty() : stored.processContext();
+    }
+
+    /** Returns the context of the request that is being handled, such as that of a signal's sender. */
+    RequestContext inputContext() {
+        return inputContext;
+    }
+
+    /** Returns the context of the request that has started the workflow, or is about to. Thread safe. */
+    RequestContext ownContext() {
+        return ownContext;
     }
 
     WorkflowEnvironment environment() {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
@@ -145,6 +146,17 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         return isSamePlan(initialPlan, plan)
                 ? new Effect.Reply<>(status())
                 : WorkflowRejections.planMismatch(context().name());
+    }
+
+    /** A pipe or a reply already has the context of the turn that has caused it. */
+    @Override
+    public RequestContext chooseContext(@Nullable Class<?> request, RequestContext ofInput) {
+        context().onInput(ofInput);
+        RequestContext own = context().ownContext();
+        boolean isSame = own.equals(ofInput);
+        return !isSame && (request == null || request.getNestHost() == Workflow.class || !definition.stepsWaitingFor(request).isEmpty())
+                ? own
+                : ofInput;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
@@ -110,7 +111,10 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker
         return protocol.decodeRequest(findReminder(name).request());
     }
 
-    /**
+    /** Returns the context of the sender of a stored signal. */
+RequestContext contextOf(String name) { return findReminder(name).context(); }
+
+/**
      * Returns whether an incoming signal is the stored one being delivered by its reminder, rather than a second signal
      * from a sender.
      */
@@ -119,9 +123,9 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker
         return current != null && current.isFiring(name);
     }
 
-    void store(Persisted<?> write, String name, Request<?, ?> signal, long waitedMillis) {
+    void store(Persisted<?> write, String name, Request<?, ?> signal, RequestContext ofSender, long waitedMillis) {
         long delayMillis = Math.max(MIN_REDELIVERY_MILLIS, Math.min(waitedMillis, MAX_REDELIVERY_MILLIS));
-        write.remind(name, Duration.ofMillis(delayMillis), signal);
+        ofSender.call(() -> write.remind(name, Duration.ofMillis(delayMillis), signal));
     }
 
     /** Deletes the stored signals that have been used, and those of steps that will not run anymore. */

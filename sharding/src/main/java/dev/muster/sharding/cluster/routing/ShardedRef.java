@@ -29,6 +29,7 @@ import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestDelivery.Purpose;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.subscription.Feeds;
 import dev.muster.sharding.foundation.subscription.PollTarget;
@@ -133,9 +134,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
         requireValidTimeout(timeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass());
-        return ask(
-                request,
-                false,
+        return ask(request, Purpose.CALL,
                 timeout,
                 0,
                 null,
@@ -158,23 +157,25 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                     timeout == null ? once.defaultTimeout() : timeout,
                     gateway.observer().startAsk(id, request.getClass(), parent));
         }
-        return askWithoutKey(request, false, timeout, parent);
+        return askWithoutKey(request, Purpose.CALL, timeout, parent);
     }
 
     @Override
     public <R> CompletionStage<R> queryFromOutside(
             Request<E, R> query, @Nullable Duration timeout, Tracer.@Nullable Parent parent) {
-        return askWithoutKey(query, true, timeout, parent);
+        return askWithoutKey(query, Purpose.QUERY, timeout, parent); }
+
+    @Override
+    public <R> CompletionStage<R> askUnchecked(Request<E, R> request, @Nullable Duration timeout) {
+        return askWithoutKey(request, Purpose.SUPERVISION, timeout, null);
     }
 
     private <R> CompletionStage<R> askWithoutKey(
-            Request<E, R> request, boolean isQuery, @Nullable Duration timeout, Tracer.@Nullable Parent parent) {
+            Request<E, R> request, Purpose purpose, @Nullable Duration timeout, Tracer.@Nullable Parent parent) {
         Duration askTimeout = timeout == null ? gateway.typeContext().settings().askTimeout() : timeout;
         requireValidTimeout(askTimeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass(), parent);
-        return ask(
-                request,
-                isQuery,
+        return ask(request, purpose,
                 askTimeout,
                 0,
                 null,
@@ -306,10 +307,10 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         long laterMillis = Math.min(TimeUnit.MILLISECONDS.convert(forLaterAttempts), MAX_TIMEOUT.toMillis());
         int boundedMillis = (int) Math.max(0, laterMillis);
         if (held == null || sender == null) {
-            return ask(request, false, timeout, boundedMillis, key, trace, ofCall, null, send);
+            return ask(request, Purpose.CALL, timeout, boundedMillis, key, trace, ofCall, null, send);
         }
         Consumer<RequestDelivery> sendReleased = send == null ? this::send : send;
-        CompletionStage<R> attempt = ask(request, false, timeout, boundedMillis, key, trace, ofCall, null, delivery -> {
+        CompletionStage<R> attempt = ask(request, Purpose.CALL, timeout, boundedMillis, key, trace, ofCall, null, delivery -> {
             if (!held.tryHold(delivery)) {
                 sendReleased.accept(delivery);
             }
@@ -336,7 +337,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     private <R> CompletionStage<R> ask(
             Request<E, R> request,
-            boolean isQuery,
+            Purpose purpose,
             Duration timeout,
             int laterAttemptsMillis,
             @Nullable DeliveryKey key,
@@ -361,7 +362,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
         RequestDelivery delivery =
-                (isQuery ? content.asQuery() : content).withContext(ofCall).withReplyTo(pending);
+                content.withPurpose(purpose).withContext(ofCall).withReplyTo(pending);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (send != null) {
                 send.accept(delivery);

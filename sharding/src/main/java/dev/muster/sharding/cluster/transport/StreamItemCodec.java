@@ -17,6 +17,7 @@ import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestDelivery.Purpose;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
@@ -55,7 +56,7 @@ public final class StreamItemCodec {
 
     private static final int MAX_KIND = 127;
     private static final int MAX_FINGERPRINT_BYTES = 1024;
-    private static final int QUERY_FLAG = 1;
+    private static final Purpose[] PURPOSES = Purpose.values();
 
     /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
     private static final int MAX_MESSAGE_BYTES = WireCodec.MAX_VALUE_BYTES + (64 << 10);
@@ -194,7 +195,7 @@ public final class StreamItemCodec {
 
     /**
      * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint and the time left for all
-     * attempts. An ask without a key has the query flag in place of the last two.
+     * attempts. An ask without a key has its purpose in place of the last two.
      */
     private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
         long remainingMillis = delivery.replyTo().remainingMillis();
@@ -202,8 +203,7 @@ public final class StreamItemCodec {
             writeTrace(delivery, out);
         } else {
             out.writeString(delivery.trace()).writeVarint(remainingMillis);
-            if (delivery.key() == null && delivery.isQuery()) {
-                out.writeVarint(QUERY_FLAG);
+            if (delivery.key() == null && delivery.purpose() != Purpose.CALL) { out.writeVarint(delivery.purpose().ordinal());
             }
             if (delivery.key() instanceof IdempotencyKey key) {
                 RequestFingerprint fingerprint = key.fingerprint();
@@ -383,14 +383,14 @@ public final class StreamItemCodec {
         if (key instanceof IdempotencyKey) {
             callerTimeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
         }
-        boolean isQuery = key == null && in.hasMoreInSection(end) && (in.readVarint() & QUERY_FLAG) != 0;
+        long purpose = key == null && in.hasMoreInSection(end) ? in.readVarint() : 0;
         in.endSection(end);
         RequestDelivery delivery =
                 new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace).withContext(context);
         handler.onRequest(
                 shard,
                 epoch,
-                isQuery ? delivery.asQuery() : delivery,
+                purpose > 0 && purpose < PURPOSES.length ? delivery.withPurpose(PURPOSES[(int) purpose]) : delivery,
                 correlationId,
                 new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
     }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.sharding.Workflow;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
@@ -223,8 +224,9 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     public void attachReminder(Object write, String name, long dueMillis, EntityRef<?> self, Object request) {
         Reminder reminder = new Reminder(
                 requireValidName(name), dueMillis, OutboxTarget.of(self).encodeRequest(request), "");
-        // A process stores its context only once.
-        attach(write, write instanceof ProcessState ? reminder : reminder.withContext(RequestContext.current()));
+        // A process stores its own context only once.
+        boolean isOwn = write instanceof ProcessState && request.getClass().getNestHost() == Workflow.class;
+        attach(write, isOwn ? reminder : reminder.withContext(RequestContext.current()));
     }
 
     @Override

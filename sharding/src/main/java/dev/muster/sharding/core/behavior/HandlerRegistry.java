@@ -246,6 +246,13 @@ public final class HandlerRegistry {
                 : Supertypes.select(responseHandlers.rejections, message.getClass(), typeName, "onRejected");
     }
 
+    /** See {@link TaggedReplyHandler#chooseContext}. */
+    public RequestContext chooseContext(@Nullable Class<?> request, RequestContext ofInput) {
+        return responseHandlers == null || responseHandlers.tagged == null
+                ? ofInput
+                : responseHandlers.tagged.chooseContext(request, ofInput);
+    }
+
     /** See {@link TaggedReplyHandler#isRepeatedStart}. */
     public boolean isRepeatedStart(Object request) {
         return responseHandlers != null

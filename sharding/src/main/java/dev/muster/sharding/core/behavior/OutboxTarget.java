@@ -29,9 +29,7 @@ public interface OutboxTarget {
     EntityName entityName();
 
     /** Returns the context of a message that the calling thread sends now. */
-    default RequestContext contextToSend() {
-        return RequestContext.current();
-    }
+    RequestContext contextToSend();
 
     /**
      * Encodes a request to this entity for storage in the sender's outbox.

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
@@ -37,6 +38,13 @@ public interface TaggedReplyHandler {
 
     /** Handles the receiver's rejection. */
     Effect<Void> onRejected(String tag, @Nullable String code, String reason);
+
+    /**
+     * Is called before each input, and returns the context in which to handle it.
+     *
+     * @param request null for a callback such as {@code onActivate}
+     */
+    RequestContext chooseContext(@Nullable Class<?> request, RequestContext ofInput);
 
     /** Returns the reminders to add to a write that stores only a reply. */
     List<DeliveryEntry> entriesForStoredReply();

@@ -1,5 +1,7 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.RequestContext;
+import java.util.function.Predicate;
 import static dev.muster.sharding.foundation.observation.EntityStep.Result.SUCCESS;
 
 import dev.muster.membership.log.OneLineLogger;
@@ -612,8 +614,13 @@ public final class Activation extends EntityMailbox {
     }
 
     @Override
-    boolean checksRequests() {
-        return instance != null && instance.behavior().handlers().requestCheck() != null;
+    Predicate<RequestDelivery> checkOfCopies(RequestContext context) {
+        EntityInstance current = instance;
+        if (current == null || current.behavior().handlers().requestCheck() == null) {
+            return copy -> true;
+        }
+        // After an erasure, only this instance has the state that the check needs.
+        return copy -> copy.context().equals(context) || shard().admission().acceptsCopy(copy, current);
     }
 
     @Override

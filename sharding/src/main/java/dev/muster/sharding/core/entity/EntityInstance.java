@@ -107,15 +107,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         tracker = null;
     }
 
-    /** Returns the context in which an input is handled. A process keeps that of its start. */
-    public RequestContext contextFor(RequestContext ofInput) {
-        if (typeContext().protocol().process() == null
-                || !(behavior.state() instanceof ProcessState process && process.isStarted())) {
-            return ofInput;
-        }
-        DeliveryState stored = tracker == null ? null : tracker.state();
-        return stored == null ? RequestContext.empty() : stored.processContext();
-    }
+    
 
     /** Runs the entity's check of a request. Returns null if the request passes, and otherwise its rejection or failure. */
     public @Nullable BehaviorOutput checkRequest(Object request, RequestContext context) {

@@ -223,7 +223,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
     public final RecentOutcomes.Entry shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
-        RecentOutcomes.Entry outcome = shard.recentOutcomes().add(delivery, requestType, reply, checksRequests());
+        RecentOutcomes.Entry outcome = shard.recentOutcomes().add(delivery, requestType, reply, checkOfCopies(delivery.context()));
         tell(outcome);
         InputQueue queue = queueIfPresent();
         if (queue != null) {
@@ -232,12 +232,12 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return outcome;
     }
 
-    /** Returns whether the current instance has registered a check of its requests. */
-    abstract boolean checksRequests();
+    /** Returns which copies of a request with this context may see the outcome that it has just got. */
+abstract Predicate<RequestDelivery> checkOfCopies(RequestContext context);
 
     /** Runs code with a request context. Outside such a call, the entity's thread has none. Thread safe. */
     public final <T extends @Nullable Object> T runInContext(RequestContext context, Supplier<T> code) {
-        return context.isEmpty() ? code.get() : entities().observer().runInContext(context, code);
+        return context.isEmpty() ? context.call(code) : entities().observer().runInContext(context, code);
     }
 
     final @Nullable FailedMessages failedMessagesIfPresent() {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
@@ -89,12 +90,11 @@ public final class RequestAdmission {
         if (delivery.key() instanceof WatchKey key) {
             instance.submit(new Poll(delivery, key, request));
         } else if (delivery.isFromCaller()) { // The check comes first, so that a refused caller gets no stored reply.
-            if (passesCheck(delivery, request, instance)
-                    && (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason))) {
+            if ((delivery.purpose() == RequestDelivery.Purpose.SUPERVISION || passesCheck(delivery, request, instance)) && (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason))) {
                 newTurn(delivery, request, instance).handle(request);
             }
         } else if (admitKeyed(delivery, request, instance, overloadReason)
-                && (hasTakenEffect(delivery, instance) || passesCheck(delivery, request, instance))) {
+                && (followsAcceptedRequest(delivery, instance) || passesCheck(delivery, request, instance))) {
             newTurn(delivery, request, instance).handle(request);
         }
     }
@@ -121,21 +121,27 @@ public final class RequestAdmission {
                             ReplyStatus.ENTITY_FAILED,
                             delivery.label() + " failed in checkRequests(...): "
                                     + RequestRejector.describeFailure(fail.cause()));
-        } else if (refusal instanceof BehaviorOutput.Reject rejection && mayHaveRun(delivery, instance)) {
+        } else if (refusal instanceof BehaviorOutput.Reject rejection && mayHaveRun(delivery, request, instance)) {
             delivery.replyTo()
                     .fail(
                             ReplyStatus.FORGOTTEN,
                             delivery.label()
-                                    + " has refused this request, but an earlier one with its idempotency key may have run: "
+                                    + " has refused this request, but an earlier attempt at it may have run: "
                                     + rejection.reason());
         } else if (refusal instanceof BehaviorOutput.Reject rejection) {
+            if (delivery.replyTo().isOneWay()) {
+                rejector.logDroppedTell(delivery.label() + " has refused " + WireNames.displayName(request.getClass()) + " in checkRequests(...)");
+            }
             newTurn(delivery, request, instance).reject(request, rejection);
         }
         return refusal == null;
     }
 
     /** A rejection would tell the caller that its request has had no effect. */
-    private static boolean mayHaveRun(RequestDelivery delivery, EntityInstance instance) {
+    private static boolean mayHaveRun(RequestDelivery delivery, Object request, EntityInstance instance) {
+        if (delivery.isFromCaller() && instance.behavior().handlers().isRepeatedStart(request)) {
+            return true;
+        }
         if (!(delivery.key() instanceof IdempotencyKey key)) {
             return false;
         }
@@ -147,10 +153,26 @@ public final class RequestAdmission {
                 || instance.mailbox().shard().recentOutcomes().hasOutcomeFor(delivery);
     }
 
-    /** Returns whether a message has been accepted before, and comes again only because it has no reply yet. */
-    private static boolean hasTakenEffect(RequestDelivery delivery, EntityInstance instance) {
+    /**
+     * Returns whether a message comes again only because it has no reply yet, or is from the parent that has started
+     * this process. Its sender would take a refusal to mean that nothing has happened.
+     */
+    private boolean followsAcceptedRequest(RequestDelivery delivery, EntityInstance instance) {
         return delivery.key() instanceof OutboxMessageKey key
-                && instance.getOrCreateTracker().isDeferredMessage(key);
+                && (instance.getOrCreateTracker().isDeferredMessage(key)
+                        || (typeContext.protocol().process() != null
+                                && instance.behavior().state() instanceof ProcessState process
+                                && process.isChildOf(key.origin().sender().type(), key.origin().sender().id())));
+    }
+
+    /** Returns whether an instance that has handled a request would let a copy with another context see the outcome. */
+    boolean acceptsCopy(RequestDelivery copy, EntityInstance instance) {
+        try {
+            Object request = copy.request() instanceof EncodedValue encoded ? typeContext.protocol().decodeRequest(encoded) : copy.request();
+            return instance.checkRequest(request, copy.context()) == null;
+        } catch (Throwable undecodable) { // A request's constructor and an upcast are user code.
+            return false;
+        }
     }
 
     private boolean admitKeyed(

@@ -34,7 +34,7 @@ public final class RequestTurn extends Turn {
         super(instance, delivery);
         this.delivery = delivery;
         this.requestType = requestType;
-        enterContext(delivery.context());
+        enterContext(requestType, delivery.context());
     }
 
     public RequestDelivery delivery() {
@@ -107,7 +107,7 @@ public final class RequestTurn extends Turn {
         ObservedActivity activity =
                 mailbox.entities().observer().startHandling(mailbox.entityId(), request.getClass(), delivery.trace());
         if (activity == null) {
-            perform(context().isEmpty() ? receive(request) : runInContext(() -> receive(request)));
+            perform(runInContext(() -> receive(request)));
             return;
         }
         if (delivery.request() instanceof EncodedValue encoded) {

@@ -77,9 +77,9 @@ public class Turn {
         return context;
     }
 
-    /** Adopts the context of the input, unless the entity is a process that has its own. */
-    final void enterContext(RequestContext ofInput) {
-        context = instance.contextFor(ofInput);
+    /** Adopts the context of the input, unless a process handles it in its own. The class is null for a callback. */
+    final void enterContext(@Nullable Class<?> request, RequestContext ofInput) {
+        context = instance.behavior().handlers().chooseContext(request, ofInput);
     }
 
     /** Runs user code in the turn's context and span. */
@@ -93,7 +93,7 @@ public class Turn {
 
     /** Runs a handler inside a new timer and span, which stay open until the turn has ended. */
     public final <T> T runHandler(Class<?> request, String trace, RequestContext ofInput, Supplier<T> userCode) {
-        enterContext(ofInput);
+        enterContext(request, ofInput);
         EntityMailbox mailbox = instance.mailbox();
         observe(mailbox.entities().observer().startHandling(mailbox.entityId(), request, trace));
         return runInScope(userCode);

@@ -59,7 +59,7 @@ final class TurnRunner {
     /** Performs the outputs of {@code onActivate} or {@code onPassivate}, and returns what it has thrown, or null. */
     @Nullable
     Throwable runCallback(Turn turn, Supplier<List<BehaviorOutput>> callback) {
-        turn.enterContext(RequestContext.empty());
+        turn.enterContext(null, RequestContext.empty());
         turn.setOutputs(turn.runInScope(callback));
         turn.outputs().forEach(output -> perform(turn, output));
         turn.endObservation(Result.SUCCESS, null);

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.keyed;
 
+import java.util.function.Predicate;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -44,8 +45,8 @@ public final class RecentOutcomes {
         private final KeyedRequests.Original original;
         private final EncodedReply reply;
 
-        /** The context that has passed the entity's check, or null if it has none. Another context has not. */
-        private final @Nullable RequestContext checkedContext;
+        /** Whether the entity's check of requests lets a copy have the reply. */
+private final Predicate<RequestDelivery> mayRead;
 
         private volatile boolean hasReachedSender;
         private boolean isQueuePassed;
@@ -55,8 +56,7 @@ public final class RecentOutcomes {
         /** The latest copy that has arrived after the outcome, until its turn comes. */
         private final AtomicReference<@Nullable RequestDelivery> queuedCopy = new AtomicReference<>();
 
-        private Entry(KeyedRequests.Original original, EncodedReply reply, @Nullable RequestContext checkedContext) {
-            this.checkedContext = checkedContext;
+        private Entry(KeyedRequests.Original original, EncodedReply reply, Predicate<RequestDelivery> mayRead) { this.mayRead = mayRead;
             this.original = original;
             this.reply = reply;
         }
@@ -80,9 +80,9 @@ public final class RecentOutcomes {
     }
 
     /** Records the outcome that a request is about to get. The activation must put the result into its mailbox. */
-    public Entry add(RequestDelivery delivery, Class<?> requestType, EncodedReply reply, boolean isChecked) {
+    public Entry add(RequestDelivery delivery, Class<?> requestType, EncodedReply reply, Predicate<RequestDelivery> mayRead) {
         Entry entry = new Entry(
-                KeyedRequests.Original.of(delivery, requestType), reply, isChecked ? delivery.context() : null);
+                KeyedRequests.Original.of(delivery, requestType), reply, mayRead);
         entry.hasReachedSender = isAwaited(delivery);
         entries.put(entry.original.id(), entry);
         return entry;
@@ -113,13 +113,17 @@ public final class RecentOutcomes {
             return false;
         }
         boolean isCopy = table.getsOutcomeOf(entry.original, entry.isQueuePassed, delivery)
-                && (entry.checkedContext == null || entry.checkedContext.equals(delivery.context()));
+                ;
         if (isCopy) {
             entry.isResent = true; // Before the next line, so that the removal timer sees at least one of the two.
         }
         entry.queuedCopy.compareAndSet(delivery, null);
         if (!isCopy) {
             return false;
+        }
+        if (!entry.mayRead.test(delivery)) {
+            delivery.replyTo().fail(ReplyStatus.FORGOTTEN, delivery.label() + " has refused this request, but an earlier attempt at it may have run");
+            return true;
         }
         entry.hasReachedSender |= isAwaited(delivery);
         if (!entry.expectsCopies() && entry.isQueuePassed) {

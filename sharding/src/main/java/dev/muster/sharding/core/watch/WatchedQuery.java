@@ -111,7 +111,12 @@ final class WatchedQuery {
                     .requireFits("the reply to " + WireNames.displayName(request.getClass()), encoded);
             return EncodedReply.success(encoded);
         }
-        if (output instanceof BehaviorOutput.Fail fail) {
+        return toFailure(output, mailbox);
+}
+
+/** Encodes a rejection or a failure. */
+static EncodedReply toFailure(BehaviorOutput output, EntityMailbox mailbox) {
+if (output instanceof BehaviorOutput.Fail fail) {
             return EncodedReply.failure(
                     ReplyStatus.ENTITY_FAILED,
                     mailbox.label() + " failed: " + RequestRejector.describeFailure(fail.cause()));

@@ -189,6 +189,11 @@ public final class Watchers implements EntityFeature {
     }
 
     private void onQueryPoll(Poll poll, WatchedQuery.Id id, Object request) {
+        BehaviorOutput refusal = instance.checkRequest(request, id.context());
+        if (refusal != null) { // A permission can end without a change to the entity.
+            poll.reply(WatchedQuery.toFailure(refusal, mailbox));
+            return;
+        }
         WatchedQuery known = queries.get(id);
         if (known != null && dismissPredecessor(known.polls, poll)) {
             queryPollCount--;
@@ -313,7 +318,7 @@ public final class Watchers implements EntityFeature {
         }
         BehaviorOutput refusal = instance.checkRequest(request, context);
         BehaviorOutput output = refusal == null
-                ? mailbox.runInContext(instance.contextFor(context), () -> behavior.evaluateQuery(request))
+                ? mailbox.runInContext(context, () -> behavior.evaluateQuery(request))
                 : refusal;
         if (!(output instanceof BehaviorOutput.Reply)) {
             new Turn(instance, null).discardEffects();

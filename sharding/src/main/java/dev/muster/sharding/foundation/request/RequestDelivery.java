@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param trace the request's {@link TraceContext}
  * @param payloadBytes the estimated memory of the request itself
  * @param context the sender's context
- * @param isQuery whether the sender has declared this ask to be a read, which does not revive an erased entity
+ * @param purpose what the sender has declared about an ask without a key
  */
 public record RequestDelivery(
         String entityType,
@@ -28,8 +28,16 @@ public record RequestDelivery(
         @Nullable DeliveryKey key,
         String trace,
         int payloadBytes,
-        RequestContext context,
-        boolean isQuery) {
+        RequestContext context, Purpose purpose) {
+    /** The order is part of the wire format. */
+    public enum Purpose {
+        CALL,
+        /** A read, which does not revive an erased entity. */
+        QUERY,
+        /** Muster's own supervision of a workflow, such as an operator's repair, which the entity's check does not see. */
+        SUPERVISION
+    }
+
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
 
     /** A delivery, its queue node and a record without large components. */
@@ -41,7 +49,7 @@ public record RequestDelivery(
     /** The wrappers of an encoded request, and the names that are decoded with it from another node's frame. */
     private static final int ENCODED_BYTES = 192;
 
-    /** Creates a delivery that has no context and is not declared to be a read. */
+    /** Creates a delivery of an ordinary call without a context. */
     public RequestDelivery(
             String entityType,
             String entityId,
@@ -50,7 +58,7 @@ public record RequestDelivery(
             @Nullable DeliveryKey key,
             String trace,
             int payloadBytes) {
-        this(entityType, entityId, request, replyTo, key, trace, payloadBytes, RequestContext.empty(), false);
+        this(entityType, entityId, request, replyTo, key, trace, payloadBytes, RequestContext.empty(), Purpose.CALL);
     }
 
     /** Creates a delivery for a request that is encoded or has no large components. */
@@ -86,23 +94,27 @@ public record RequestDelivery(
 
     public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
         return new RequestDelivery(
-                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, isQuery);
+                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, purpose);
     }
 
     RequestDelivery withKey(DeliveryKey newKey) {
         return new RequestDelivery(
-                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, isQuery);
+                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, purpose);
     }
 
-    public RequestDelivery asQuery() {
-        return new RequestDelivery(entityType, entityId, request, replyTo, key, trace, payloadBytes, context, true);
+    public RequestDelivery withPurpose(Purpose newPurpose) {
+        return newPurpose == purpose ? this : new RequestDelivery(entityType, entityId, request, replyTo, key, trace, payloadBytes, context, newPurpose);
+    }
+
+    public boolean isQuery() {
+        return purpose == Purpose.QUERY;
     }
 
     public RequestDelivery withContext(RequestContext newContext) {
         return newContext.isEmpty() && context.isEmpty()
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, newContext, isQuery);
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, newContext, purpose);
     }
 
     /** Returns what the memory budget is charged while this request waits. */

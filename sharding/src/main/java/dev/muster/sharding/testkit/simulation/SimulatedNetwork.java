@@ -110,7 +110,7 @@ final class SimulatedNetwork {
         Message message = new Message(
                 origin,
                 origin.node().currentParticipant(),
-                delivery.isQuery() ? sent.asQuery() : sent,
+                sent.withPurpose(delivery.purpose()),
                 owner,
                 replyTo.correlationId(),
                 cluster.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(replyTo.remainingMillis()));

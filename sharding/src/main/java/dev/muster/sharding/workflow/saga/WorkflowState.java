@@ -115,8 +115,9 @@ public record WorkflowState<P>(
     }
 
     @Override
-    public boolean isStarted() {
-        return plan != null;
+    public boolean isChildOf(String type, String id) {
+        ParentLink parent = flowOrEmpty().parent();
+        return parent != null && parent.type().equals(type) && parent.id().equals(id);
     }
 
     @Override
