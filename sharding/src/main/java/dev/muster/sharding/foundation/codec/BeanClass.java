@@ -92,6 +92,9 @@ final class BeanClass implements RecordLikeClass {
     /** The fields that have no property with their name, and so may hold data that is not encoded. */
     private final List<Field> otherFields;
 
+    /** An instance with the initial values, if the creator has no parameters. Null until it is needed. */
+    private volatile @Nullable Optional<Object> blank;
+
     /**
      * How a component is set.
      *
@@ -225,6 +228,35 @@ Class<?> returned = getter.getAccessor().getType().getRawClass();
     @Override
     public boolean hasDefault(int index) {
         return mutators.get(index).member() != null;
+    }
+
+    /** Avoids passing the owner's values to the setters of another instance, which may point them at that instance. */
+    @Override
+    public boolean isDefault(Object owner, int index) {
+        Optional<Object> initial = blank;
+        if (initial == null) {
+            initial = createBlank(owner);
+            blank = creator.getParameterCount() == 0 ? initial : null;
+        }
+        if (initial.isEmpty()) { // A builder may require values.
+            return buildMethod != null && RecordLikeClass.super.isDefault(owner, index);
+        }
+        Component component = components.get(index);
+        try {
+            return Objects.deepEquals(component.readValue(initial.get()), component.readValue(owner));
+        } catch (IllegalStateException getterNeedsValue) {
+            return false;
+        }
+    }
+
+    private Optional<Object> createBlank(Object owner) {
+        BitSet all = new BitSet();
+        all.set(0, components.size());
+        try {
+            return Optional.of(create(RecordValues.of(owner).toArray(), all));
+        } catch (ReflectiveOperationException needsValues) {
+            return Optional.empty();
+        }
     }
 
     @Override

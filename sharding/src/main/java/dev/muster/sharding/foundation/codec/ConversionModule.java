@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -74,6 +75,15 @@ final class ConversionModule extends SimpleModule {
         });
         context.addBeanSerializerModifier(new BeanSerializerModifier() {
             private static final long serialVersionUID = 1L;
+
+            @Override
+            public List<BeanPropertyWriter> changeProperties(
+                    SerializationConfig config, BeanDescription description, List<BeanPropertyWriter> properties) {
+                if (BeanClass.isBean(description.getBeanClass())) {
+                    PresenceMarks.markBeanProperties(BeanClass.of(description.getBeanClass()), properties);
+                }
+                return properties;
+            }
 
             @Override
             @SuppressWarnings("unchecked") // Jackson passes a serializer only values of its own type.

@@ -1,5 +1,12 @@
 package dev.muster.sharding.foundation.codec;
 
+import dev.muster.sharding.foundation.schema.ReadabilityChecker;
+import com.fasterxml.jackson.databind.node.POJONode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
+import com.fasterxml.jackson.databind.JsonSerializable;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonParser.NumberType;
@@ -35,8 +42,9 @@ import org.jspecify.annotations.Nullable;
  * Marks the components of a sent request that look empty but have a value, such as {@code Optional.of(false)}. A release
  * that lacks the component could not tell it from a primitive that was left false, which it may ignore.
  *
- * <p>The mark is a CBOR tag, which all versions of Muster skip. Stored values have no marks, because the release
- * contract has the types of their components.
+ * <p>The mark is a CBOR tag, which all versions of Muster skip. Stored records have no marks, because the release
+ * contract has the types of their components. It does not have the initial values of a bean, so every encoding of a
+ * bean marks a property that looks empty, or is null, and would get another value if it were lost.
  */
 final class PresenceMarks extends BeanSerializerModifier {
     private static final long serialVersionUID = 1L;
@@ -62,13 +70,59 @@ final class PresenceMarks extends BeanSerializerModifier {
         try (JsonParser in = WireCodec.createParser(request.bytes())) {
             while (in.nextToken() != null) {
                 if (isMarked(in)) {
-                    names.add(in.currentName());
+                    names.add(in.hasToken(JsonToken.VALUE_NULL) ? ReadabilityChecker.nullMarkOf(in.currentName()) : in.currentName());
                 }
             }
         } catch (IOException malformed) {
             throw new UncheckedIOException(malformed);
         }
         return names;
+    }
+
+    /** Parses an encoded value into a tree in which a marked value is not empty, and is written with its mark. */
+    static JsonNode readTree(Cbor encoded) {
+        JsonNode tree = WireCodec.readTree(encoded.bytes());
+        try (CBORParser in = (CBORParser) WireCodec.createParser(encoded.bytes())) {
+            in.nextToken();
+            wrapMarked(tree, in);
+        } catch (IOException malformed) {
+            throw new UncheckedIOException(malformed);
+        }
+        return tree;
+    }
+
+    /** Returns a node of {@link #readTree} without its mark. */
+    static JsonNode unmark(JsonNode node) {
+        return node instanceof POJONode wrapper && wrapper.getPojo() instanceof Marked marked ? marked.value() : node;
+    }
+
+    /** Walks a node and its tokens side by side. */
+    private static void wrapMarked(JsonNode node, CBORParser in) throws IOException {
+        if (in.isExpectedStartArrayToken()) {
+            for (int index = 0; in.nextToken() != JsonToken.END_ARRAY; index++) {
+                wrapMarked(node.path(index), in);
+            }
+        } else if (in.isExpectedStartObjectToken()) {
+            while (in.nextToken() == JsonToken.FIELD_NAME) {
+                String name = in.currentName();
+                JsonNode child = node.path(name);
+                in.nextToken();
+                if (in.getCurrentTag() == TAG && node instanceof ObjectNode record) {
+                    record.putPOJO(name, new Marked(child));
+                }
+                wrapMarked(child, in);
+            }
+        }
+    }
+
+    /** Adds the marks that every encoding of a bean has. */
+    static void markBeanProperties(BeanClass bean, List<BeanPropertyWriter> properties) {
+        List<String> names = bean.components().stream().map(WireNames::nameOf).toList();
+        properties.replaceAll(plain -> {
+            int index = names.indexOf(plain.getName());
+            // A writer for JSON or for a sent request is already in place.
+            return bean.hasDefault(index) && plain.getClass() == BeanPropertyWriter.class ? new Marker(plain, index) : plain;
+        });
     }
 
     @Override
@@ -123,6 +177,22 @@ return looksEmpty(converter.toSupported(value));
         return type.isArray() ? Array.getLength(value) == 0 : EMPTY_VALUES.contains(value);
     }
 
+    private record Marked(JsonNode value) implements JsonSerializable {
+        @Override
+        public void serialize(JsonGenerator out, SerializerProvider provider) throws IOException {
+            if (out instanceof CBORGenerator cbor) {
+                cbor.writeTag(TAG);
+            }
+            value.serialize(out, provider);
+        }
+
+        @Override
+        public void serializeWithType(JsonGenerator out, SerializerProvider provider, TypeSerializer unused)
+                throws IOException {
+            serialize(out, provider);
+        }
+    }
+
     private static final class Marker extends BeanPropertyWriter {
         private static final long serialVersionUID = 1L;
 
@@ -136,14 +206,22 @@ return looksEmpty(converter.toSupported(value));
 
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
-            if (looksEmpty(get(owner))
+            if (out instanceof CBORGenerator cbor && mayPassForMissing(owner)
                     && !(defaultIndex >= 0 && RecordLikeClass.of(owner.getClass()).isDefault(owner, defaultIndex))) {
                 out.writeFieldName(getName());
-                ((CBORGenerator) out).writeTag(TAG);
+                cbor.writeTag(TAG);
                 serializeAsElement(owner, out, provider);
             } else {
                 super.serializeAsField(owner, out, provider);
             }
+        }
+
+        private boolean mayPassForMissing(Object owner) throws Exception {
+            Object value = get(owner);
+            return looksEmpty(value)
+                    || (defaultIndex >= 0
+                            && BeanClass.isBean(owner.getClass())
+                            && (value == null || (OptionalModule.isOptional(value.getClass()) && OptionalModule.isEmptyOptional(value))));
         }
     }
 }

@@ -27,7 +27,7 @@ record StoredPart(ValueShape shape, JsonNode value) {
     Map<String, StoredPart> children() {
         Map<String, StoredPart> children = new LinkedHashMap<>();
         if (shape instanceof ValueShape.Struct struct) {
-            struct.properties().forEach((name, property) -> children.put(name, of(property.shape(), value.path(name))));
+            struct.properties().forEach((name, property) -> children.put(name, of(property.shape(), PresenceMarks.unmark(value.path(name)))));
         } else if (shape instanceof ValueShape.Dictionary map) {
             value.properties().forEach(entry -> children.put(entry.getKey(), of(map.value(), entry.getValue())));
         } else if (shape instanceof ValueShape.Sequence sequence) {

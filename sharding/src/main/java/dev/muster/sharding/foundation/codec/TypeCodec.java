@@ -96,7 +96,7 @@ public final class TypeCodec {
                 shape = cached;
             }
         }
-        return StoredPart.of(cached, WireCodec.readTree(encoded.bytes()));
+        return StoredPart.of(cached, PresenceMarks.readTree(encoded));
     }
 
     /** Describes the type and the types that it contains. Fails like {@link #buildShape}. */

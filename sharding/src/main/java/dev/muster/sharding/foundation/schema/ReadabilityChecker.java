@@ -96,6 +96,11 @@ public final class ReadabilityChecker {
                         .map(part -> part + " in " + label);
     }
 
+    /** Returns the entry of {@code presentNames} for a component in which null is a value. */
+    public static String nullMarkOf(String name) {
+        return name + "=null";
+    }
+
     /**
      * Describes the part of a reply that the release cannot decode. Empty if it can decode the reply, or if it lacks
      * the request and so never receives the reply.
@@ -169,7 +174,7 @@ public final class ReadabilityChecker {
             for (Map.Entry<String, JsonNode> part : value.properties()) {
                 String name = part.getKey();
                 boolean hasValue =
-                        !isEmptyValue(part.getValue()) || (!part.getValue().isNull() && presentNames.contains(name));
+                        !isEmptyValue(part.getValue()) || presentNames.contains(part.getValue().isNull() ? nullMarkOf(name) : name);
                 if (hasValue && !name.equals(TYPE_PROPERTY) && !components.containsKey(name)) {
                     return Optional.of("the component " + name);
                 }
