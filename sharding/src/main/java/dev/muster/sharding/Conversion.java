@@ -56,8 +56,8 @@ public sealed interface Conversion {
     /**
      * The result of {@link Conversion#of}.
      *
-     * @param equality tests whether a value has survived the conversion; if null, it must be equal to the original or
-     *     have the same fields
+     * @param equality tests whether a value has survived the conversion; if null, its fields must be the
+     *     same as before, or it must be equal if they are not accessible
      */
     record Mapped<T, S>(
             Class<T> type,

@@ -33,6 +33,11 @@ interface Converter {
         return toSupported(value);
     }
 
+    /** Returns whether {@code equals} is known to compare all the data of a value. */
+    default boolean hasExactEquals() {
+        return false;
+    }
+
     /**
      * Rejects a class that cannot be converted after all.
      *

@@ -17,8 +17,9 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 
 /**
- * Compares two objects of any class, to find data that a conversion has lost. They are the same if they are equal, or
- * if their fields are the same, so a class does not need {@code equals}. Transient fields are ignored. Not thread safe.
+ * Compares two objects of any class by their fields, to find data that a conversion has lost. An application's
+ * {@code equals} may compare only an id, so it decides only for a class whose fields cannot be read. Transient fields
+ * are ignored. Not thread safe.
  */
 final class FieldComparison {
     private static final ClassValue<Optional<List<Field>>> FIELDS = new ClassValue<>() {
@@ -73,11 +74,12 @@ final class FieldComparison {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // A shared object needs no comparison.
     private boolean compare(@Nullable Object first, @Nullable Object second) {
-        if (Objects.deepEquals(first, second)) {
+        if (first == second) {
             return true;
         } else if (first == null || second == null || path.size() > WireCodec.MAX_NESTING_DEPTH) {
-            return false;
+            return Objects.deepEquals(first, second);
         } else if (!path.add(first)) {
             return true;
         }
@@ -88,31 +90,57 @@ final class FieldComparison {
 
     private boolean compareParts(Object first, Object second) {
         if (first instanceof Collection<?> these && second instanceof Collection<?> those) {
-            return compareElements(these, those, these instanceof Set);
+            return (areScalars(these) && these.equals(those)) || compareElements(these, those, these instanceof Set);
         } else if (first instanceof Map<?, ?> these && second instanceof Map<?, ?> those) {
-            return compareElements(these.entrySet(), those.entrySet(), true);
+            return areScalars(these.keySet()) && these.keySet().equals(those.keySet())
+                    ? these.entrySet().stream().allMatch(entry -> compare(entry.getValue(), those.get(entry.getKey())))
+                    : compareElements(these.entrySet(), those.entrySet(), true);
         } else if (first instanceof Map.Entry<?, ?> one && second instanceof Map.Entry<?, ?> other) {
             return compare(one.getKey(), other.getKey()) && compare(one.getValue(), other.getValue());
         } else if (first instanceof Optional<?> one && second instanceof Optional<?> other) {
             return compare(one.orElse(null), other.orElse(null));
         } else if (first instanceof Object[] these && second instanceof Object[] those) {
             return compareElements(Arrays.asList(these), Arrays.asList(those), false);
-        } else if (first.getClass() != second.getClass() || first.getClass().isArray()) {
-            return false;
-        } else if (Converters.find(first.getClass()) instanceof DeclaredConverter<?, ?> converter
-                && converter.declaration().equality() != null) {
-            return converter.isSame(first, second);
+        } else if (first.getClass().isArray()) {
+            return Objects.deepEquals(first, second);
         }
-        // The JDK keeps state in transient fields, as Date does, so only equals can compare its classes.
+        Converter converter = Converters.find(first.getClass());
+        if (converter instanceof DeclaredConverter<?, ?> declared && declared.declaration().equality() != null) {
+            return declared.declaration().type().isInstance(second) && declared.isSame(first, second);
+        }
+        // The JDK keeps state in transient fields, as Date does, and Protobuf caches sizes in ordinary ones.
         Optional<List<Field>> fields = FIELDS.get(first.getClass());
-        return (first.getClass() == Object.class || !extendsJdkClass(first.getClass()))
-                && fields.isPresent()
-                && fields.get().stream().allMatch(field -> compare(read(field, first), read(field, second)));
+        if (fields.isEmpty() || extendsJdkClass(first.getClass()) || (converter != null && converter.hasExactEquals())) {
+            return first.equals(second);
+        } else if (first.getClass() != second.getClass() && !first.equals(second)) {
+            return false;
+        }
+        for (Field field : fields.get()) {
+            if (!hasSameField(field, first, second) && !(fillCaches(first, second) && hasSameField(field, first, second))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Scalars can be looked up, so that a large set in another order does not take quadratic time. */
+    private static boolean areScalars(Collection<?> values) {
+        return values.stream().allMatch(value -> value != null && SchemaDescriber.isScalar(value.getClass()));
+    }
+
+    /** An equal object of another class may lack the field, which loses nothing if it is null. */
+    private boolean hasSameField(Field field, Object first, Object second) {
+        return compare(read(field, first), field.getDeclaringClass().isInstance(second) ? read(field, second) : null);
+    }
+
+    /** Immutable classes often cache their hash code or text in a field. Returns whether the objects have the same. */
+    private static boolean fillCaches(Object first, Object second) {
+        return first.equals(second) && first.hashCode() == second.hashCode() && Objects.equals(first.toString(), second.toString());
     }
 
     private static boolean extendsJdkClass(Class<?> type) {
         for (Class<?> owner = type; owner != Object.class && owner != Record.class; owner = owner.getSuperclass()) {
-            if (owner.getName().startsWith("java.")) {
+            if (owner.getName().startsWith("java.") || owner.getClassLoader() == null) {
                 return true;
             }
         }

@@ -60,6 +60,11 @@ record JsonNodeConverter(Class<?> nodeClass, Class<?> actualType) implements Con
     }
 
     @Override
+    public boolean hasExactEquals() {
+        return true;
+    }
+
+    @Override
     public JavaType supportedType(JavaType declared) {
         return WireCodec.typeFactory().constructType(String.class);
     }

@@ -39,6 +39,11 @@ record ProtobufConverter(Class<?> type, @Nullable Parser<?> parser) implements C
     }
 
     @Override
+    public boolean hasExactEquals() {
+        return true;
+    }
+
+    @Override
     public JavaType supportedType(JavaType declared) {
         return WireCodec.typeFactory().constructType(byte[].class);
     }

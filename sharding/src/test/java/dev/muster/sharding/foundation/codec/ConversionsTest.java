@@ -175,6 +175,23 @@ class ConversionsTest {
     }
 
     @Test
+    void an_equals_that_compares_only_the_id_does_not_hide_a_loss() {
+        ExistingClasses.Account account = new ExistingClasses.Account(7);
+        account.owner = "ann";
+
+        assertRefused(ExistingClasses.Account.class, account, "loses data");
+    }
+
+    @Test
+    void a_cached_hash_code_is_not_a_loss() {
+        ExistingClasses.Account account = new ExistingClasses.Account(7);
+        assertThat(account.hashCode()).isEqualTo(7);
+        TypeCodec codec = TypeCodec.of(ExistingClasses.Account.class);
+
+        assertThat(codec.decode(codec.encodeForStorage(account))).isEqualTo(account);
+    }
+
+    @Test
     void a_conversion_that_throws_or_returns_null_is_refused() {
         assertRefused(Sku.class, new Sku("error"), "threw java.lang.AssertionError: broken");
         assertRefused(Sku.class, new Sku("null"), "returned null");

@@ -5,6 +5,7 @@ import dev.muster.sharding.ConversionProvider;
 import dev.muster.sharding.WireBean;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.List;
 import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonIgnore;
@@ -34,7 +35,33 @@ public final class ExistingClasses implements ConversionProvider {
                 Conversion.of(Pattern.class, String.class, Pattern::pattern, Pattern::compile)
                         .withEquality((first, second) -> first.pattern().equals(second.pattern()) && first.flags() == second.flags()),
                 Conversion.of(Pile.class, List.class, pile -> pile.items, items -> new Pile<Object>(items)),
+                Conversion.of(Account.class, Long.class, account -> account.id, Account::new),
+                Conversion.of(Date.class, Instant.class, Date::toInstant, Date::from),
                 Conversion.bean(Address.class, mapper));
+    }
+
+    /** Its {@code equals} compares only the id, and its hash code is cached. */
+    static final class Account {
+        final long id;
+        String owner;
+        private int hash;
+
+        Account(long id) {
+            this.id = id;
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Account account && id == account.id;
+        }
+
+        @Override
+        public int hashCode() {
+            if (hash == 0) {
+                hash = Long.hashCode(id);
+            }
+            return hash;
+        }
     }
 
     static class Money {
