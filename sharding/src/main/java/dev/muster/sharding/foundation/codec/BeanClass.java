@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.LinkedHashMap;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
@@ -89,8 +90,8 @@ final class BeanClass implements RecordLikeClass {
     private final Executable creator;
 
     private final @Nullable Method buildMethod;
-    /** The fields that have no property with their name, and so may hold data that is not encoded. */
-    private final List<Field> otherFields;
+    /** The fields that hold the state of an instance, each with the component of its name if there is one. */
+    private final Map<Field, Optional<Component>> fields = new LinkedHashMap<>();
 
     /** An instance with the initial values, if the creator has no parameters. Null until it is needed. */
     private volatile @Nullable Optional<Object> blank;
@@ -134,11 +135,11 @@ final class BeanClass implements RecordLikeClass {
         if (mutators.stream().filter(mutator -> mutator.member() == null).count() < creator.getParameterCount()) {
             throw new IllegalArgumentException("a parameter of its constructor has no getter; add one");
         }
-        Set<String> names = properties.stream().map(BeanPropertyDefinition::getInternalName).collect(Collectors.toSet());
-        this.otherFields = FieldComparison.instanceFieldsOf(type).stream()
-                .filter(field -> !names.contains(field.getName()))
-                .map(BeanClass::makeAccessible)
-                .toList();
+        List<String> names = properties.stream().map(BeanPropertyDefinition::getInternalName).toList();
+        for (Field field : FieldComparison.instanceFieldsOf(type)) {
+            int index = names.indexOf(field.getName());
+            fields.put(makeAccessible(field), index < 0 ? Optional.empty() : Optional.of(components.get(index)));
+        }
     }
 
     static boolean isBean(Class<?> type) {
@@ -302,29 +303,27 @@ return new UnserializableMessage(value.getClass().getName() + " extends a bean, 
 }
 
     /**
-     * Verifies that the components of a bean restore its class and its other fields.
+     * Returns a field that a decoded copy lacks, although their components are the same.
      *
-     * @throws UnserializableMessage if they do not
+     * @param owners the objects that contain the bean, to which a field may refer back
      */
-    void requireEncodedWhole(Object bean) {
-if (bean.getClass() != type) {
-throw newSubclassRefusal(bean);
-} else if (otherFields.isEmpty()) {
-return;
-}
-        Object copy;
-        try {
-            copy = create(components.stream().map(component -> component.readValue(bean)).toArray(), new BitSet());
-        } catch (ReflectiveOperationException failure) {
-            Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
-            throw new UnserializableMessage(WireNames.displayName(type) + " cannot be created again: " + cause, cause);
-        }
-        for (Field field : otherFields) {
-            if (!FieldComparison.isSame(FieldComparison.read(field, bean), FieldComparison.read(field, copy))) {
-                throw new UnserializableMessage("the field " + field.getName() + " of " + WireNames.displayName(type)
-                        + " would be lost; make it a property with a getter and a setter, or declare it transient");
-            }
-        }
+    Optional<Field> findLostField(Object bean, Object copy, Set<Object> owners) {
+        return fields.entrySet().stream()
+                .filter(entry -> {
+                    Object value = FieldComparison.read(entry.getKey(), bean);
+                    return !entry.getValue().map(component -> isExposed(value, entry.getKey(), component.readValue(bean))).orElse(false)
+                            && !FieldComparison.isSame(value, FieldComparison.read(entry.getKey(), copy), owners);
+                })
+                .map(Map.Entry::getKey)
+                .findFirst();
+    }
+
+    /** Returns whether a getter has returned all that its field holds. It may substitute a value for an unset field. */
+    private static boolean isExposed(@Nullable Object value, Field field, @Nullable Object returned) {
+        return value == null
+ || (SchemaDescriber.isScalar(value.getClass()) && value.equals(returned))
+ || value.equals(KotlinClass.defaultValueOf(field.getType()))
+                || FieldComparison.isSame(value, returned instanceof Optional<?> optional ? optional.orElse(null) : returned);
     }
 
     /** Reads the names that {@code javac -parameters} records, as the mapper of Spring Boot does. */

@@ -35,7 +35,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The Jackson module that applies the {@link Converter}s, and that rejects a bean whose encoding would lose data. */
+/** The Jackson module that applies the {@link Converter}s, and that rejects a subclass of a bean. */
 final class ConversionModule extends SimpleModule {
     private static final long serialVersionUID = 1L;
 
@@ -251,12 +251,12 @@ final class ConversionModule extends SimpleModule {
     private static final class CheckingBeanSerializer extends JsonSerializer<Object>
             implements ResolvableSerializer, ContextualSerializer {
         private final Class<?> type;
-        private final BeanClass bean;
+        
         private final JsonSerializer<Object> unchecked;
 
         CheckingBeanSerializer(Class<?> type, JsonSerializer<Object> unchecked) {
             this.type = type;
-            this.bean = BeanClass.of(type);
+            
             this.unchecked = unchecked;
         }
 
@@ -283,15 +283,21 @@ final class ConversionModule extends SimpleModule {
 
         @Override
         public void serialize(Object value, JsonGenerator out, SerializerProvider provider) throws IOException {
-            bean.requireEncodedWhole(value);
+            requireDeclaredClass(value);
             unchecked.serialize(value, out, provider);
         }
 
         @Override
         public void serializeWithType(Object value, JsonGenerator out, SerializerProvider provider, TypeSerializer tag)
                 throws IOException {
-            bean.requireEncodedWhole(value);
+            requireDeclaredClass(value);
             unchecked.serializeWithType(value, out, provider, tag);
+        }
+
+        private void requireDeclaredClass(Object value) {
+            if (value.getClass() != type) {
+                throw BeanClass.newSubclassRefusal(value);
+            }
         }
     }
 }

@@ -39,6 +39,13 @@ final class FieldComparison {
         return new FieldComparison().compare(first, second);
     }
 
+    /** Compares parts of objects that are themselves being compared, and that count as the same if a part refers to them. */
+    static boolean isSame(@Nullable Object first, @Nullable Object second, Set<Object> owners) {
+        FieldComparison comparison = new FieldComparison();
+        comparison.path.addAll(owners);
+        return comparison.compare(first, second);
+    }
+
     /** Returns whether instances can be compared at all. For an interface, that depends on the instance. */
     static boolean canCompare(Class<?> type) {
         return type.isInterface() || overridesEquals(type) || (FIELDS.get(type).isPresent() && !extendsJdkClass(type));

@@ -1,5 +1,9 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.IdentityHashMap;
+import java.util.Collections;
 import java.lang.reflect.Array;
 import java.util.Arrays;
 import java.util.Collection;
@@ -24,21 +28,33 @@ final class ReadBackComparison {
     /** The innermost component that has differed in the latest comparison of two records. */
     private @Nullable Component differing;
 
-    private ReadBackComparison(boolean ignoresOrder) {
+    private boolean isField;
+
+    /** The records and beans that contain the value that is being compared; null for a type without beans. */
+    private final @Nullable Set<Object> owners;
+
+    private ReadBackComparison(boolean ignoresOrder, boolean hasBeans) {
         this.ignoresOrder = ignoresOrder;
+        this.owners = hasBeans ? Collections.newSetFromMap(new IdentityHashMap<>()) : null;
     }
 
     /**
      * Where two values differ.
      *
      * @param component null if they are not records, and contain none that differ
+     * @param isField whether the component stands for a field of a bean whose properties are the same
      */
-    record Difference(@Nullable Component component) {}
+    record Difference(@Nullable Component component, boolean isField) {}
 
-    /** @param ignoresOrder whether lists and arrays may have been reordered */
-    static Optional<Difference> findDifference(@Nullable Object before, @Nullable Object after, boolean ignoresOrder) {
-        ReadBackComparison comparison = new ReadBackComparison(ignoresOrder);
-        return comparison.isSame(before, after) ? Optional.empty() : Optional.of(new Difference(comparison.differing));
+    /**
+     * Compares a value with its copy.
+     *
+     * @param ignoresOrder whether lists and arrays may have been reordered
+     * @param hasBeans whether to compare the fields of beans too, and never to rely on the equals of an element or key
+     */
+    static Optional<Difference> findDifference(@Nullable Object before, @Nullable Object after, boolean ignoresOrder, boolean hasBeans) {
+        ReadBackComparison comparison = new ReadBackComparison(ignoresOrder, hasBeans);
+        return comparison.isSame(before, after) ? Optional.empty() : Optional.of(new Difference(comparison.differing, comparison.isField));
     }
 
     private boolean isSame(@Nullable Object before, @Nullable Object after) {
@@ -65,7 +81,7 @@ return json.isSame(before, after);
 Converter other = Converters.findForValue(after);
 return other != null && isSame(converter.toSupported(before), other.toSupported(after));
 } else if (before.getClass() == after.getClass() && Component.isRecordLike(before.getClass())) {
-            return hasSameComponents(before, after);
+            return owners == null ? hasSameComponents(before, after) : hasSameState(before, after, owners);
         }
         return isSameScalar(before, after);
     }
@@ -76,9 +92,25 @@ return other != null && isSame(converter.toSupported(before), other.toSupported(
                 || (before.getClass() != after.getClass() && before.toString().equals(after.toString()));
     }
 
+    private boolean hasSameState(Object before, Object after, Set<Object> path) {
+        path.add(before);
+        boolean isSame = hasSameComponents(before, after);
+        Class<?> type = before.getClass();
+        if (isSame && BeanClass.isBean(type)) {
+            differing = BeanClass.of(type).findLostField(before, after, path)
+                    .map(field -> new Component(type, field.getName(), field, "", Component.Presence.LENIENT))
+                    .orElse(null);
+            isField = differing != null;
+            isSame = !isField;
+        }
+        path.remove(before);
+        return isSame;
+    }
+
     private boolean hasSameComponents(Object before, Object after) {
         for (Component component : Component.listOf(before.getClass())) {
             differing = null;
+            isField = false;
             if (!isSame(component.readValue(before), component.readValue(after))) {
                 differing = Objects.requireNonNullElse(differing, component);
                 return false;
@@ -112,11 +144,43 @@ return other != null && isSame(converter.toSupported(before), other.toSupported(
         }
         Map<?, ?> byKey = new HashMap<>(after); // A sorted map would throw for a key of another class.
         return before.keySet().stream().allMatch(byKey::containsKey)
-? before.entrySet().stream().allMatch(entry -> isSame(entry.getValue(), byKey.get(entry.getKey())))
+? before.entrySet().stream().allMatch(entry -> isSame(entry.getValue(), byKey.get(entry.getKey()))) && (owners == null || hasSameElements(before.keySet(), after.keySet()))
 : hasSameElements(MapEntries.listOf(before), MapEntries.listOf(after)); // Its keys may lack equals.
     }
 
+    /** An equal element is the likeliest counterpart, so it is tried first, and a difference from it is the one to report. */
+    private boolean hasSameElementsInDepth(Collection<?> before, Collection<?> after) {
+        Map<@Nullable Object, List<@Nullable Object>> unmatched = new LinkedHashMap<>();
+        after.forEach(element -> unmatched.computeIfAbsent(element, first -> new ArrayList<>()).add(element));
+        for (Object element : before) {
+            List<@Nullable Object> equal = unmatched.get(element);
+            if (equal == null || !removeSame(element, equal)) {
+                Difference nearest = new Difference(differing, isField);
+                Optional<List<@Nullable Object>> found = unmatched.values().stream().filter(others -> removeSame(element, others)).findFirst();
+                if (found.isEmpty()) {
+                    differing = nearest.component();
+                    isField = nearest.isField();
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private boolean removeSame(@Nullable Object element, List<@Nullable Object> candidates) {
+        for (int index = 0; index < candidates.size(); index++) {
+            if (isSame(element, candidates.get(index))) {
+                candidates.remove(index);
+                return true;
+            }
+        }
+        return false;
+    }
+
     private boolean hasSameElements(Collection<?> before, Collection<?> after) {
+        if (owners != null) {
+            return hasSameElementsInDepth(before, after);
+        }
         Map<@Nullable Object, Integer> unmatched = new HashMap<>();
         after.forEach(element -> unmatched.merge(element, 1, Integer::sum));
         for (Object element : before) {

@@ -119,6 +119,24 @@ JavaType content = wrappedType(type);
                                 WireCodec.typeFactory().constructSpecializedType(type, leaf), visited));
     }
 
+    /** Returns whether a value of a type can be or contain a bean. */
+    static boolean containsBean(JavaType type, Set<JavaType> visited) {
+        Class<?> raw = type.getRawClass();
+        if (isScalar(raw) || raw.isEnum() || !visited.add(type)) {
+            return false;
+        }
+        Converter converter = Converters.find(type);
+        if (converter != null) {
+            return containsBean(converter.supportedType(type), visited);
+        } else if (type.getContentType() != null) {
+            return containsBean(type.getContentType(), visited);
+        } else if (Component.isRecordLike(raw)) {
+            return BeanClass.isBean(raw) || Component.listOf(raw).stream().anyMatch(component -> containsBean(component.resolveType(type), visited));
+        }
+        return isAbstractSealedType(raw) && WireNames.leafSubtypes(raw).stream()
+                .anyMatch(leaf -> containsBean(WireCodec.typeFactory().constructSpecializedType(type, leaf), visited));
+    }
+
     static boolean isScalar(Class<?> type) {
         return type.isPrimitive() || SCALAR_TYPES.contains(type);
     }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.util.HashSet;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -29,7 +30,8 @@ import org.slf4j.Logger;
  * repeat that work.
  *
  * <p>A value that exceeds a limit of the parser is rejected before it is sent or stored. {@link #encodeForStorage} also
- * rejects one that would not be read back whole.
+ * rejects one that would not be read back whole. Every encoding does so for a type with beans, because a handler would
+ * otherwise store a request that a getter or a setter has already changed.
  */
 public final class TypeCodec {
     /** A value up to this size cannot contain a key, string or number that exceeds the limits of the parser. */
@@ -49,6 +51,7 @@ public final class TypeCodec {
     private volatile @Nullable ObjectReader reader;
     private volatile @Nullable ObjectWriter markingWriter;
     private volatile @Nullable ValueShape shape;
+    private volatile @Nullable Boolean hasBeans;
 
     /** Creates a codec; {@code description} identifies its values in error messages. */
     TypeCodec(JavaType type, String description) {
@@ -120,7 +123,7 @@ public final class TypeCodec {
      * @throws UnserializableMessage if the value exceeds a limit or contains something that cannot be encoded
      */
     public Cbor encode(@Nullable Object value) {
-        return encode(writer(), value, MAX_UNVERIFIED_BYTES);
+        return hasBeans() ? encodeForStorage(value) : encode(writer(), value, MAX_UNVERIFIED_BYTES);
     }
 
     /** Encodes a value that is known to be read back whole. */
@@ -135,7 +138,8 @@ public final class TypeCodec {
             cached = PresenceMarks.writerFor(type);
             markingWriter = cached;
         }
-        return encode(cached, request, MAX_UNVERIFIED_BYTES);
+        Cbor encoded = encode(cached, request, MAX_UNVERIFIED_BYTES);
+        return hasBeans() ? requireReadBackWhole(request, encoded) : encoded;
     }
 
     /**
@@ -144,7 +148,19 @@ public final class TypeCodec {
      * @throws UnserializableMessage if {@link #encode} would, or if decoding would fail or lose data
      */
     public Cbor encodeForStorage(@Nullable Object value) {
-        Cbor encoded = encodeReadable(value); // Decoding applies the limits of the parser.
+        return requireReadBackWhole(value, encodeReadable(value)); // Decoding applies the limits of the parser.
+    }
+
+    private boolean hasBeans() {
+        Boolean cached = hasBeans;
+        if (cached == null) {
+            cached = SchemaDescriber.containsBean(type, new HashSet<>());
+            hasBeans = cached;
+        }
+        return cached;
+    }
+
+    private Cbor requireReadBackWhole(@Nullable Object value, Cbor encoded) {
         Optional<Difference> loss;
         try {
             loss = findLoss(value, decode(encoded));
@@ -158,9 +174,13 @@ public final class TypeCodec {
         }
         if (loss.isPresent()) {
             Component lost = loss.get().component();
+            if (lost != null && loss.get().isField()) {
+                throw new UnserializableMessage(description + " cannot be encoded: the field " + lost.name() + " of " + lost.ownerName()
+                        + " would be lost; give it a getter and a setter that keep its value, or declare it transient");
+            }
             throw new UnserializableMessage(description + " would not be read back whole: "
                     + (lost == null ? "it" : "the component " + lost.name() + " of " + lost.ownerName())
-                    + " changes. If a constructor changes it each time, move that to a factory method. If it has a set"
+                    + " changes. If a constructor" + (hasBeans() ? " or a setter" : "") + " changes it each time, move that to a factory method. If it has a set"
                     + " or a map whose entries equals or compareTo does not distinguish, change that method or use a"
                     + " List");
         }
@@ -169,12 +189,12 @@ public final class TypeCodec {
 
     /** A constructor may reorder a list. That deserves a warning only if the new order does not stay. */
     private Optional<Difference> findLoss(@Nullable Object value, @Nullable Object copy) {
-        if (ReadBackComparison.findDifference(value, copy, false).isEmpty()) {
+        if (ReadBackComparison.findDifference(value, copy, false, hasBeans()).isEmpty()) {
             return Optional.empty();
         }
-        ReadBackComparison.findDifference(copy, decode(encode(copy)), false)
+        ReadBackComparison.findDifference(copy, decode(encodeReadable(copy)), false, hasBeans())
                 .filter(again ->
-                        ReadBackComparison.findDifference(value, copy, true).isEmpty())
+                        ReadBackComparison.findDifference(value, copy, true, hasBeans()).isEmpty())
                 .map(Difference::component)
                 .filter(list -> !HAS_WARNED_OF_ORDER
                         .get(list.owner())
@@ -186,7 +206,7 @@ public final class TypeCodec {
                                 + " move that code to a factory method.",
                         list.ownerName(),
                         list.name()));
-        return ReadBackComparison.findDifference(value, copy, true);
+        return ReadBackComparison.findDifference(value, copy, true, hasBeans());
     }
 
     private Cbor encode(ObjectWriter objectWriter, @Nullable Object value, int maxUnverifiedBytes) {
