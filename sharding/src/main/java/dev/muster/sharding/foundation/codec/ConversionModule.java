@@ -148,10 +148,16 @@ final class ConversionModule extends SimpleModule {
             return isClass(annotated) ? deserializerFor(annotated.getType()) : null;
         }
 
-        /** The class of a map may not have its key type, as with Kotlin's empty map, so the declared type decides. */
+        /**
+         * The declared type decides for a bean, whose serializer then rejects a subclass, and for a map, whose class may
+         * not have its key type, as with Kotlin's empty map.
+         */
         @Override
         public JsonSerialize.@Nullable Typing findSerializationTyping(Annotated annotated) {
             JavaType type = annotated instanceof AnnotatedMember ? annotated.getType() : null;
+            if (type != null && BeanClass.isBean(type.getRawClass())) {
+                return JsonSerialize.Typing.STATIC;
+            }
             while (type != null && !MapEntries.appliesTo(type)) {
                 type = type.getContentType();
             }
@@ -249,7 +255,7 @@ final class ConversionModule extends SimpleModule {
     }
 
     private static final class CheckingBeanSerializer extends JsonSerializer<Object>
-            implements ResolvableSerializer, ContextualSerializer {
+            implements ResolvableSerializer {
         private final Class<?> type;
         
         private final JsonSerializer<Object> unchecked;
@@ -260,19 +266,7 @@ final class ConversionModule extends SimpleModule {
             this.unchecked = unchecked;
         }
 
-        /** Rejects a bean in a place that is declared as another bean, which it extends. */
-        @Override
-        public JsonSerializer<?> createContextual(SerializerProvider provider, @Nullable BeanProperty property) {
-            JavaType declared = property == null ? null : property.getType();
-            while (declared != null && declared.getContentType() != null) {
-                declared = declared.getContentType();
-            }
-            boolean isSubclass = declared != null
-                    && declared.getRawClass().isAssignableFrom(type)
-                    && !declared.hasRawClass(type)
-                    && BeanClass.isBean(declared.getRawClass());
-            return isSubclass ? new SubclassRejector() : this;
-        }
+        
 
         @Override
         public void resolve(SerializerProvider provider) throws JsonMappingException {

@@ -219,7 +219,9 @@ return JsonNodeDeserializer.getDeserializer(JsonNode.class).deserialize(in, cont
                 SerializerProvider provider, JavaType type, BeanDescription bean, boolean isStatic)
                 throws JsonMappingException {
             if (!(type.isRecordType() && type.isTypeOrSubTypeOf(Map.Entry.class)) && !BeanClass.isBean(type.getRawClass())) {
-return super._createSerializer2(provider, type, bean, isStatic);
+// The serializer of the declared bean rejects an element of a subclass.
+                boolean holdsBeans = type.getContentType() != null && BeanClass.isBean(type.getContentType().getRawClass());
+                return super._createSerializer2(provider, holdsBeans ? type.withStaticTyping() : type, bean, isStatic);
 }
 JsonSerializer<?> serializer = constructBeanOrAddOnSerializer(provider, type, bean, isStatic);
 for (BeanSerializerModifier modifier : _factoryConfig.serializerModifiers()) {
