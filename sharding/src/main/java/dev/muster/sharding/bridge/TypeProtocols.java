@@ -1,5 +1,7 @@
 package dev.muster.sharding.bridge;
 
+import java.util.LinkedHashSet;
+import java.util.ArrayList;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.RateLimit;
@@ -29,16 +31,43 @@ public final class TypeProtocols {
     public TypeProtocols(List<EntityType<?>> entityTypes) {
         this.typesWithRetention = findTypesWithRetention(entityTypes);
         Map<String, RateLimit> limits = new HashMap<>();
+        List<IllegalArgumentException> refusals = new ArrayList<>();
         for (EntityType<?> type : entityTypes) {
-            EntityBehavior probe = instantiate(type);
-            probe.handlers().resolveSupertypes();
-            TypeProtocol protocol = new TypeProtocol(
-                    type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type, limits));
-            if (types.putIfAbsent(protocol.name(), protocol) != null) {
-                throw new IllegalArgumentException(
-                        "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");
+            try {
+                add(type, limits);
+            } catch (IllegalArgumentException refusal) {
+                refusals.add(refusal);
             }
         }
+        if (!refusals.isEmpty()) {
+            throw combine(refusals);
+        }
+    }
+
+    private void add(EntityType<?> type, Map<String, RateLimit> limits) {
+        EntityBehavior probe = instantiate(type);
+        probe.handlers().resolveSupertypes();
+        TypeProtocol protocol = new TypeProtocol(
+                type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type, limits));
+        if (types.putIfAbsent(protocol.name(), protocol) != null) {
+            throw new IllegalArgumentException(
+                    "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");
+        }
+    }
+
+    /** A line that several refusals share, such as the list of supported types, appears once, in its last place. */
+    private static IllegalArgumentException combine(List<IllegalArgumentException> refusals) {
+        if (refusals.size() == 1) {
+            return refusals.get(0);
+        }
+        Set<String> lines = new LinkedHashSet<>();
+        refusals.stream().flatMap(refusal -> String.valueOf(refusal.getMessage()).lines()).forEach(line -> {
+            lines.remove(line);
+            lines.add(line);
+        });
+        IllegalArgumentException combined = new IllegalArgumentException(String.join("\n", lines));
+        refusals.stream().flatMap(refusal -> Stream.ofNullable(refusal.getCause())).forEach(combined::addSuppressed);
+        return combined;
     }
 
     /** Returns the names of the types whose settings delete old events. */

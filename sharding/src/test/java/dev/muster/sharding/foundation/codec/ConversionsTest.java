@@ -15,6 +15,7 @@ import com.google.protobuf.Value;
 import dev.muster.sharding.Conversion;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.UnserializableMessage;
@@ -327,6 +328,26 @@ class ConversionsTest {
                         "the reply to Refused.Put",
                         "the state of Refused",
                         "Conversion.of(InetAddress.class");
+    }
+
+    static final class AlsoRefused extends DurableEntity<AlsoRefused, Plain> {
+        record Clear() implements Request<AlsoRefused, Void> {}
+
+        AlsoRefused() {
+            super(new Plain());
+            on(Clear.class, clear -> done());
+        }
+    }
+
+    @Test
+    void a_refusal_lists_the_components_of_every_entity_type() {
+        List<EntityType<?>> types =
+                List.of(EntityType.of(Refused.class, Refused::new), EntityType.of(AlsoRefused.class, AlsoRefused::new));
+
+        assertThatThrownBy(() -> ProtocolTable.of(types))
+                .hasMessageContainingAll("the state of Refused", "the state of AlsoRefused")
+                .message()
+                .containsOnlyOnce("List each Conversion");
     }
 
     @Test
