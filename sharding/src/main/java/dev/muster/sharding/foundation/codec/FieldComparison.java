@@ -30,6 +30,21 @@ final class FieldComparison {
         }
     };
 
+    /** The fields that a class adds to a complete collection of the JDK, as a page of results does to a list. */
+    private static final ClassValue<List<Field>> ADDED_FIELDS = new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+            Class<?> base = type;
+            while (base.getClassLoader() != null) {
+                base = base.getSuperclass();
+            }
+            boolean isCollection = Collection.class.isAssignableFrom(base) || Map.class.isAssignableFrom(base);
+            return !isCollection || Modifier.isAbstract(base.getModifiers()) ? List.of() : instanceFieldsOf(type).stream()
+                    .filter(field -> field.getDeclaringClass().getClassLoader() != null && field.trySetAccessible())
+                    .toList();
+        }
+    };
+
     /** The objects that are being compared. Meeting one again closes a cycle. */
     private final Set<Object> path = Collections.newSetFromMap(new IdentityHashMap<>());
 
@@ -90,7 +105,8 @@ final class FieldComparison {
         } else if (!path.add(first)) {
             return true;
         }
-        boolean isSame = compareParts(first, second);
+        boolean isSame = compareParts(first, second)
+ && ADDED_FIELDS.get(first.getClass()).stream().allMatch(field -> hasSameField(field, first, second));
         path.remove(first);
         return isSame;
     }

@@ -183,6 +183,18 @@ class ConversionsTest {
         assertRefused(ExistingClasses.Account.class, account, "loses data");
     }
 
+    record Results(ExistingClasses.Page<String> page) {}
+
+    @Test
+    void a_field_that_a_converted_list_adds_is_not_lost() {
+        Results results = new Results(new ExistingClasses.Page<>(List.of("tea")));
+        TypeCodec.of(Results.class).encodeForStorage(results);
+
+        results.page().total = 40;
+
+        assertRefused(Results.class, results, "loses data");
+    }
+
     @Test
     void a_cached_hash_code_is_not_a_loss() {
         ExistingClasses.Account account = new ExistingClasses.Account(7);

@@ -36,6 +36,7 @@ public final class ExistingClasses implements ConversionProvider {
                         .withEquality((first, second) -> first.pattern().equals(second.pattern()) && first.flags() == second.flags()),
                 Conversion.of(Pile.class, List.class, pile -> pile.items, items -> new Pile<Object>(items)),
                 Conversion.of(Account.class, Long.class, account -> account.id, Account::new),
+                Conversion.of(Page.class, List.class, page -> List.copyOf(page), rows -> new Page<Object>(rows)),
                 Conversion.of(Date.class, Instant.class, Date::toInstant, Date::from),
                 Conversion.bean(Address.class, mapper));
     }
@@ -102,6 +103,16 @@ public final class ExistingClasses implements ConversionProvider {
 
         Pile(List<T> items) {
             this.items = items;
+        }
+    }
+
+    static final class Page<T> extends ArrayList<T> {
+        private static final long serialVersionUID = 1L;
+
+        long total;
+
+        Page(List<T> rows) {
+            super(rows);
         }
     }
 
