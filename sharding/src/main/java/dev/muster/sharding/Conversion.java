@@ -79,7 +79,8 @@ public sealed interface Conversion {
          * needs one if it has no {@code equals} and its fields are not accessible, like {@code Pattern}.
          */
         public Mapped<T, S> withEquality(BiPredicate<T, T> isSame) {
-            return new Mapped<>(type, supportedType, toSupported, fromSupported, Objects.requireNonNull(isSame, "isSame"));
+            return new Mapped<>(
+                    type, supportedType, toSupported, fromSupported, Objects.requireNonNull(isSame, "isSame"));
         }
     }
 

@@ -1,7 +1,5 @@
 package dev.muster.sharding.bridge;
 
-import java.util.LinkedHashSet;
-import java.util.ArrayList;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.RateLimit;
@@ -13,8 +11,10 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.workflow.WorkflowDefinition;
 import dev.muster.sharding.workflow.WorkflowType;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,8 +47,8 @@ public final class TypeProtocols {
     private void add(EntityType<?> type, Map<String, RateLimit> limits) {
         EntityBehavior probe = instantiate(type);
         probe.handlers().resolveSupertypes();
-        TypeProtocol protocol = new TypeProtocol(
-                type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type, limits));
+        TypeProtocol protocol =
+                new TypeProtocol(type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type, limits));
         if (types.putIfAbsent(protocol.name(), protocol) != null) {
             throw new IllegalArgumentException(
                     "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");
@@ -61,12 +61,16 @@ public final class TypeProtocols {
             return refusals.get(0);
         }
         Set<String> lines = new LinkedHashSet<>();
-        refusals.stream().flatMap(refusal -> String.valueOf(refusal.getMessage()).lines()).forEach(line -> {
-            lines.remove(line);
-            lines.add(line);
-        });
+        refusals.stream()
+                .flatMap(refusal -> String.valueOf(refusal.getMessage()).lines())
+                .forEach(line -> {
+                    lines.remove(line);
+                    lines.add(line);
+                });
         IllegalArgumentException combined = new IllegalArgumentException(String.join("\n", lines));
-        refusals.stream().flatMap(refusal -> Stream.ofNullable(refusal.getCause())).forEach(combined::addSuppressed);
+        refusals.stream()
+                .flatMap(refusal -> Stream.ofNullable(refusal.getCause()))
+                .forEach(combined::addSuppressed);
         return combined;
     }
 

@@ -1,34 +1,14 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.LinkedHashMap;
+import com.fasterxml.jackson.annotation.JsonAutoDetect;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMethod;
-import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
-import dev.muster.sharding.Conversion;
-import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.WireBean;
-import java.lang.invoke.MethodType;
-import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import com.fasterxml.jackson.annotation.JsonAutoDetect;
-import com.fasterxml.jackson.annotation.PropertyAccessor;
-import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.annotation.JsonPOJOBuilder;
 import com.fasterxml.jackson.databind.cfg.ConstructorDetector;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
@@ -37,10 +17,17 @@ import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
 import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
 import com.fasterxml.jackson.databind.deser.ValueInstantiator;
 import com.fasterxml.jackson.databind.deser.impl.SetterlessProperty;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMethod;
+import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
 import com.fasterxml.jackson.databind.introspect.AnnotatedWithParams;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.muster.sharding.Conversion;
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.WireBean;
+import java.lang.invoke.MethodType;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
@@ -49,6 +36,18 @@ import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Parameter;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reflective access to a JavaBean or Lombok class. Its components are the properties that a Jackson mapper can both read
@@ -72,11 +71,14 @@ final class BeanClass implements RecordLikeClass {
     private static final ClassValue<BeanClass> CACHE = new ClassValue<>() {
         @Override
         protected BeanClass computeValue(Class<?> type) {
-            ObjectMapper mapper = Mappers.declarationsFor(type).find(type) instanceof Conversion.Bean bean ? bean.mapper() : null;
+            ObjectMapper mapper =
+                    Mappers.declarationsFor(type).find(type) instanceof Conversion.Bean bean ? bean.mapper() : null;
             try {
                 return new BeanClass(type, mapper == null ? createDefaultMapper() : mapper);
             } catch (JsonMappingException | ReflectiveOperationException | RuntimeException failure) {
-                String reason = failure instanceof JsonMappingException invalid ? invalid.getOriginalMessage() : failure.getMessage();
+                String reason = failure instanceof JsonMappingException invalid
+                        ? invalid.getOriginalMessage()
+                        : failure.getMessage();
                 throw new IllegalArgumentException(
                         WireNames.displayName(type) + " cannot be serialized as a bean: " + reason, failure);
             }
@@ -106,13 +108,16 @@ final class BeanClass implements RecordLikeClass {
 
     private BeanClass(Class<?> type, ObjectMapper mapper) throws JsonMappingException, ReflectiveOperationException {
         this.type = type;
-        if (Modifier.isAbstract(type.getModifiers()) || Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type)) {
+        if (Modifier.isAbstract(type.getModifiers())
+                || Collection.class.isAssignableFrom(type)
+                || Map.class.isAssignableFrom(type)) {
             throw new IllegalArgumentException("it is abstract or a collection; use Conversion.of(...)");
         }
         JavaType javaType = mapper.constructType(type);
         BeanDescription written = mapper.getSerializationConfig().introspect(javaType);
         if (written.findJsonValueAccessor() != null || written.findAnyGetter() != null) {
-            throw new IllegalArgumentException("@JsonValue or @JsonAnyGetter hides its properties; use Conversion.of(...)");
+            throw new IllegalArgumentException(
+                    "@JsonValue or @JsonAnyGetter hides its properties; use Conversion.of(...)");
         }
         DeserializationConfig config = mapper.getDeserializationConfig();
         BeanDescription read = config.introspect(javaType);
@@ -129,13 +134,19 @@ final class BeanClass implements RecordLikeClass {
                 .toList();
         this.components = properties.stream()
                 .map(property -> new Component(
-                        type, property.getName(), makeAccessible(property.getAccessor().getMember()), "", Component.Presence.LENIENT))
+                        type,
+                        property.getName(),
+                        makeAccessible(property.getAccessor().getMember()),
+                        "",
+                        Component.Presence.LENIENT))
                 .toList();
-        properties.forEach(property -> mutators.add(toMutator(property, Objects.requireNonNull(settable.get(property.getName())))));
+        properties.forEach(property ->
+                mutators.add(toMutator(property, Objects.requireNonNull(settable.get(property.getName())))));
         if (mutators.stream().filter(mutator -> mutator.member() == null).count() < creator.getParameterCount()) {
             throw new IllegalArgumentException("a parameter of its constructor has no getter; add one");
         }
-        List<String> names = properties.stream().map(BeanPropertyDefinition::getInternalName).toList();
+        List<String> names =
+                properties.stream().map(BeanPropertyDefinition::getInternalName).toList();
         for (Field field : FieldComparison.instanceFieldsOf(type)) {
             int index = names.indexOf(field.getName());
             fields.put(makeAccessible(field), index < 0 ? Optional.empty() : Optional.of(components.get(index)));
@@ -161,8 +172,8 @@ final class BeanClass implements RecordLikeClass {
     }
 
     /** The result is never resolved, so the mapper need not support the types of the properties. */
-    private static BeanDeserializerBase findDeserializer(ObjectMapper mapper, BeanDescription bean, @Nullable Class<?> builder)
-            throws JsonMappingException {
+    private static BeanDeserializerBase findDeserializer(
+            ObjectMapper mapper, BeanDescription bean, @Nullable Class<?> builder) throws JsonMappingException {
         DeserializationContext context = ((DefaultDeserializationContext) mapper.getDeserializationContext())
                 .createDummyInstance(mapper.getDeserializationConfig());
         JsonDeserializer<?> found = builder == null
@@ -178,8 +189,9 @@ final class BeanClass implements RecordLikeClass {
     }
 
     private static Executable findCreator(ValueInstantiator instantiator) {
-        AnnotatedWithParams found =
-                instantiator.canCreateFromObjectWith() ? instantiator.getWithArgsCreator() : instantiator.getDefaultCreator();
+        AnnotatedWithParams found = instantiator.canCreateFromObjectWith()
+                ? instantiator.getWithArgsCreator()
+                : instantiator.getDefaultCreator();
         if (found == null) {
             throw new IllegalArgumentException("Jackson finds no constructor for it; add one without parameters,"
                     + " annotate one with @JsonCreator, or compile with -parameters");
@@ -204,11 +216,15 @@ final class BeanClass implements RecordLikeClass {
     }
 
     private static Mutator toMutator(BeanPropertyDefinition getter, SettableBeanProperty property) {
-Class<?> returned = getter.getAccessor().getType().getRawClass();
-        Class<?> accepted = MethodType.methodType(property.getType().getRawClass()).wrap().returnType();
+        Class<?> returned = getter.getAccessor().getType().getRawClass();
+        Class<?> accepted =
+                MethodType.methodType(property.getType().getRawClass()).wrap().returnType();
         boolean unwraps = returned == Optional.class && accepted != Optional.class && accepted != Object.class;
-        if (!unwraps && !accepted.isAssignableFrom(MethodType.methodType(returned).wrap().returnType())) {
-            throw new IllegalArgumentException("its property " + getter.getName() + " is read as " + returned.getSimpleName() + " but set as " + accepted.getSimpleName() + "; use one type");
+        if (!unwraps
+                && !accepted.isAssignableFrom(
+                        MethodType.methodType(returned).wrap().returnType())) {
+            throw new IllegalArgumentException("its property " + getter.getName() + " is read as "
+                    + returned.getSimpleName() + " but set as " + accepted.getSimpleName() + "; use one type");
         }
         return property instanceof CreatorProperty
                 ? new Mutator(null, property.getCreatorIndex(), unwraps)
@@ -298,9 +314,10 @@ Class<?> returned = getter.getAccessor().getType().getRawClass();
     }
 
     static UnserializableMessage newSubclassRefusal(Object value) {
-return new UnserializableMessage(value.getClass().getName() + " extends a bean, and would be read back as that bean;"
-+ " copy it into the declared class, or use a sealed interface of beans");
-}
+        return new UnserializableMessage(
+                value.getClass().getName() + " extends a bean, and would be read back as that bean;"
+                        + " copy it into the declared class, or use a sealed interface of beans");
+    }
 
     /**
      * Returns a field that a decoded copy lacks, although their components are the same.
@@ -311,7 +328,9 @@ return new UnserializableMessage(value.getClass().getName() + " extends a bean, 
         return fields.entrySet().stream()
                 .filter(entry -> {
                     Object value = FieldComparison.read(entry.getKey(), bean);
-                    return !entry.getValue().map(component -> isExposed(value, entry.getKey(), component.readValue(bean))).orElse(false)
+                    return !entry.getValue()
+                                    .map(component -> isExposed(value, entry.getKey(), component.readValue(bean)))
+                                    .orElse(false)
                             && !FieldComparison.isSame(value, FieldComparison.read(entry.getKey(), copy), owners);
                 })
                 .map(Map.Entry::getKey)
@@ -321,9 +340,10 @@ return new UnserializableMessage(value.getClass().getName() + " extends a bean, 
     /** Returns whether a getter has returned all that its field holds. It may substitute a value for an unset field. */
     private static boolean isExposed(@Nullable Object value, Field field, @Nullable Object returned) {
         return value == null
- || (SchemaDescriber.isScalar(value.getClass()) && value.equals(returned))
- || value.equals(KotlinClass.defaultValueOf(field.getType()))
-                || FieldComparison.isSame(value, returned instanceof Optional<?> optional ? optional.orElse(null) : returned);
+                || (SchemaDescriber.isScalar(value.getClass()) && value.equals(returned))
+                || value.equals(KotlinClass.defaultValueOf(field.getType()))
+                || FieldComparison.isSame(
+                        value, returned instanceof Optional<?> optional ? optional.orElse(null) : returned);
     }
 
     /** Reads the names that {@code javac -parameters} records, as the mapper of Spring Boot does. */

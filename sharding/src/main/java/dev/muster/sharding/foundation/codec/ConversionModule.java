@@ -1,11 +1,9 @@
 package dev.muster.sharding.foundation.codec;
 
-import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
@@ -24,8 +22,8 @@ import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
 import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import com.fasterxml.jackson.databind.ser.ResolvableSerializer;
 import com.fasterxml.jackson.databind.ser.Serializers;
 import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
@@ -254,19 +252,16 @@ final class ConversionModule extends SimpleModule {
         }
     }
 
-    private static final class CheckingBeanSerializer extends JsonSerializer<Object>
-            implements ResolvableSerializer {
+    private static final class CheckingBeanSerializer extends JsonSerializer<Object> implements ResolvableSerializer {
         private final Class<?> type;
-        
+
         private final JsonSerializer<Object> unchecked;
 
         CheckingBeanSerializer(Class<?> type, JsonSerializer<Object> unchecked) {
             this.type = type;
-            
+
             this.unchecked = unchecked;
         }
-
-        
 
         @Override
         public void resolve(SerializerProvider provider) throws JsonMappingException {

@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
+
 /**
  * Encodes a class as another type. Kotlin value classes, an application's conversions, Protobuf messages, JSON trees and
  * maps with record keys all work this way. {@link Converters} finds the converter of a class. Thread safe.

@@ -1,5 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,8 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 
 /**
  * Compares two objects of any class by their fields, to find data that a conversion has lost. An application's
@@ -39,9 +39,12 @@ final class FieldComparison {
                 base = base.getSuperclass();
             }
             boolean isCollection = Collection.class.isAssignableFrom(base) || Map.class.isAssignableFrom(base);
-            return !isCollection || Modifier.isAbstract(base.getModifiers()) ? List.of() : instanceFieldsOf(type).stream()
-                    .filter(field -> field.getDeclaringClass().getClassLoader() != null && field.trySetAccessible())
-                    .toList();
+            return !isCollection || Modifier.isAbstract(base.getModifiers())
+                    ? List.of()
+                    : instanceFieldsOf(type).stream()
+                            .filter(field ->
+                                    field.getDeclaringClass().getClassLoader() != null && field.trySetAccessible())
+                            .toList();
         }
     };
 
@@ -106,7 +109,7 @@ final class FieldComparison {
             return true;
         }
         boolean isSame = compareParts(first, second)
- && ADDED_FIELDS.get(first.getClass()).stream().allMatch(field -> hasSameField(field, first, second));
+                && ADDED_FIELDS.get(first.getClass()).stream().allMatch(field -> hasSameField(field, first, second));
         path.remove(first);
         return isSame;
     }
@@ -128,18 +131,22 @@ final class FieldComparison {
             return Objects.deepEquals(first, second);
         }
         Converter converter = Converters.find(first.getClass());
-        if (converter instanceof DeclaredConverter<?, ?> declared && declared.declaration().equality() != null) {
+        if (converter instanceof DeclaredConverter<?, ?> declared
+                && declared.declaration().equality() != null) {
             return declared.declaration().type().isInstance(second) && declared.isSame(first, second);
         }
         // The JDK keeps state in transient fields, as Date does, and Protobuf caches sizes in ordinary ones.
         Optional<List<Field>> fields = FIELDS.get(first.getClass());
-        if (fields.isEmpty() || extendsJdkClass(first.getClass()) || (converter != null && converter.hasExactEquals())) {
+        if (fields.isEmpty()
+                || extendsJdkClass(first.getClass())
+                || (converter != null && converter.hasExactEquals())) {
             return first.equals(second);
         } else if (first.getClass() != second.getClass() && !first.equals(second)) {
             return false;
         }
         for (Field field : fields.get()) {
-            if (!hasSameField(field, first, second) && !(fillCaches(first, second) && hasSameField(field, first, second))) {
+            if (!hasSameField(field, first, second)
+                    && !(fillCaches(first, second) && hasSameField(field, first, second))) {
                 return false;
             }
         }
@@ -158,7 +165,9 @@ final class FieldComparison {
 
     /** Immutable classes often cache their hash code or text in a field. Returns whether the objects have the same. */
     private static boolean fillCaches(Object first, Object second) {
-        return first.equals(second) && first.hashCode() == second.hashCode() && Objects.equals(first.toString(), second.toString());
+        return first.equals(second)
+                && first.hashCode() == second.hashCode()
+                && Objects.equals(first.toString(), second.toString());
     }
 
     private static boolean extendsJdkClass(Class<?> type) {

@@ -1,23 +1,23 @@
 package dev.muster.sharding.foundation.codec;
 
-import com.fasterxml.jackson.databind.JavaType;
-import dev.muster.sharding.UnserializableMessage;
-import java.io.IOException;
-import java.math.BigDecimal;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.TreeMap;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.muster.sharding.UnserializableMessage;
+import java.io.IOException;
 import java.io.StringWriter;
 import java.lang.reflect.Method;
+import java.math.BigDecimal;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Encodes a {@code JsonNode} of Jackson 2 or 3 as JSON text. A number is read as a double if that gives the same
@@ -42,10 +42,13 @@ record JsonNodeConverter(Class<?> nodeClass, Class<?> actualType) implements Con
                 ClassLoader loader = nodeClass.getClassLoader();
                 Class<?> mapper = Class.forName(JACKSON_3 + "json.JsonMapper", true, loader);
                 Class<?> feature = Class.forName(JACKSON_3 + "DeserializationFeature", true, loader);
-                Object plain = mapper.getMethod("reader").invoke(mapper.getConstructor().newInstance());
+                Object plain = mapper.getMethod("reader")
+                        .invoke(mapper.getConstructor().newInstance());
                 Object exact = plain.getClass()
                         .getMethod("with", feature)
-                        .invoke(plain, feature.getField("USE_BIG_DECIMAL_FOR_FLOATS").get(null));
+                        .invoke(
+                                plain,
+                                feature.getField("USE_BIG_DECIMAL_FOR_FLOATS").get(null));
                 return new Jackson3Readers(plain.getClass().getMethod("readTree", String.class), plain, exact);
             } catch (ReflectiveOperationException failure) {
                 throw new UnserializableMessage("this version of Jackson 3 is not supported: " + failure, failure);
@@ -99,7 +102,9 @@ record JsonNodeConverter(Class<?> nodeClass, Class<?> actualType) implements Con
         Jackson3Readers readers = JACKSON_3_READERS.get(nodeClass);
         try {
             Object node = readers.readTree().invoke(readers.plain(), text);
-            return parse(node.toString()).equals(expected) ? node : readers.readTree().invoke(readers.exact(), text);
+            return parse(node.toString()).equals(expected)
+                    ? node
+                    : readers.readTree().invoke(readers.exact(), text);
         } catch (ReflectiveOperationException failure) {
             throw new UnserializableMessage("Jackson 3 cannot read a JsonNode", failure);
         }
@@ -137,7 +142,9 @@ record JsonNodeConverter(Class<?> nodeClass, Class<?> actualType) implements Con
             out.writeRawValue(node.asText());
         } else {
             throw new UnserializableMessage("a JsonNode contains a "
-                    + (node.isNumber() ? "number that is not finite" : node.getClass().getSimpleName())
+                    + (node.isNumber()
+                            ? "number that is not finite"
+                            : node.getClass().getSimpleName())
                     + ", which JSON cannot represent");
         }
     }
@@ -176,15 +183,17 @@ record JsonNodeConverter(Class<?> nodeClass, Class<?> actualType) implements Con
                 }
                 yield array;
             }
-            case VALUE_NUMBER_INT -> switch (in.getNumberType()) {
-                case INT -> nodes.numberNode(in.getIntValue());
-                case LONG -> nodes.numberNode(in.getLongValue());
-                default -> nodes.numberNode(in.getBigIntegerValue());
-            };
+            case VALUE_NUMBER_INT ->
+                switch (in.getNumberType()) {
+                    case INT -> nodes.numberNode(in.getIntValue());
+                    case LONG -> nodes.numberNode(in.getLongValue());
+                    default -> nodes.numberNode(in.getBigIntegerValue());
+                };
             case VALUE_NUMBER_FLOAT -> {
                 BigDecimal exact = new BigDecimal(in.getText());
                 double rounded = Double.parseDouble(in.getText());
-                yield Double.isFinite(rounded) && BigDecimal.valueOf(rounded).toString().equals(exact.toString())
+                yield Double.isFinite(rounded)
+                                && BigDecimal.valueOf(rounded).toString().equals(exact.toString())
                         ? nodes.numberNode(rounded)
                         : DecimalNode.valueOf(exact);
             }

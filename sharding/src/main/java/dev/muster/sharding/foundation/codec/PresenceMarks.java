@@ -1,25 +1,25 @@
 package dev.muster.sharding.foundation.codec;
 
-import dev.muster.sharding.foundation.schema.ReadabilityChecker;
-import com.fasterxml.jackson.databind.node.POJONode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
-import com.fasterxml.jackson.databind.JsonSerializable;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonParser.NumberType;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializable;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import com.fasterxml.jackson.dataformat.cbor.CBORParser;
+import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Array;
@@ -70,7 +70,10 @@ final class PresenceMarks extends BeanSerializerModifier {
         try (JsonParser in = WireCodec.createParser(request.bytes())) {
             while (in.nextToken() != null) {
                 if (isMarked(in)) {
-                    names.add(in.hasToken(JsonToken.VALUE_NULL) ? ReadabilityChecker.nullMarkOf(in.currentName()) : in.currentName());
+                    names.add(
+                            in.hasToken(JsonToken.VALUE_NULL)
+                                    ? ReadabilityChecker.nullMarkOf(in.currentName())
+                                    : in.currentName());
                 }
             }
         } catch (IOException malformed) {
@@ -121,7 +124,9 @@ final class PresenceMarks extends BeanSerializerModifier {
         properties.replaceAll(plain -> {
             int index = names.indexOf(plain.getName());
             // A writer for JSON or for a sent request is already in place.
-            return bean.hasDefault(index) && plain.getClass() == BeanPropertyWriter.class ? new Marker(plain, index) : plain;
+            return bean.hasDefault(index) && plain.getClass() == BeanPropertyWriter.class
+                    ? new Marker(plain, index)
+                    : plain;
         });
     }
 
@@ -169,8 +174,8 @@ final class PresenceMarks extends BeanSerializerModifier {
         }
         Class<?> type = value.getClass();
         Converter converter = Converters.findForValue(value);
-if (converter != null) {
-return looksEmpty(converter.toSupported(value));
+        if (converter != null) {
+            return looksEmpty(converter.toSupported(value));
         } else if (Component.isRecordLike(type)) {
             return !KotlinClass.isUnit(type) && Component.listOf(type).isEmpty();
         }
@@ -206,8 +211,10 @@ return looksEmpty(converter.toSupported(value));
 
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
-            if (out instanceof CBORGenerator cbor && mayPassForMissing(owner)
-                    && !(defaultIndex >= 0 && RecordLikeClass.of(owner.getClass()).isDefault(owner, defaultIndex))) {
+            if (out instanceof CBORGenerator cbor
+                    && mayPassForMissing(owner)
+                    && !(defaultIndex >= 0
+                            && RecordLikeClass.of(owner.getClass()).isDefault(owner, defaultIndex))) {
                 out.writeFieldName(getName());
                 cbor.writeTag(TAG);
                 serializeAsElement(owner, out, provider);
@@ -221,7 +228,9 @@ return looksEmpty(converter.toSupported(value));
             return looksEmpty(value)
                     || (defaultIndex >= 0
                             && BeanClass.isBean(owner.getClass())
-                            && (value == null || (OptionalModule.isOptional(value.getClass()) && OptionalModule.isEmptyOptional(value))));
+                            && (value == null
+                                    || (OptionalModule.isOptional(value.getClass())
+                                            && OptionalModule.isEmptyOptional(value))));
         }
     }
 }

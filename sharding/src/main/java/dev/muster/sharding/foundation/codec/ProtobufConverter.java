@@ -1,15 +1,15 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
-import dev.muster.sharding.UnserializableMessage;
-import java.io.IOException;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import dev.muster.sharding.UnserializableMessage;
+import java.io.IOException;
 import java.lang.reflect.Method;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes a generated Protobuf message as its own bytes, which include the fields that this release does not know. Only

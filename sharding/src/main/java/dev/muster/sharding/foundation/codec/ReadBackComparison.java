@@ -1,14 +1,14 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.IdentityHashMap;
-import java.util.Collections;
 import java.lang.reflect.Array;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -52,9 +52,12 @@ final class ReadBackComparison {
      * @param ignoresOrder whether lists and arrays may have been reordered
      * @param hasBeans whether to compare the fields of beans too, and never to rely on the equals of an element or key
      */
-    static Optional<Difference> findDifference(@Nullable Object before, @Nullable Object after, boolean ignoresOrder, boolean hasBeans) {
+    static Optional<Difference> findDifference(
+            @Nullable Object before, @Nullable Object after, boolean ignoresOrder, boolean hasBeans) {
         ReadBackComparison comparison = new ReadBackComparison(ignoresOrder, hasBeans);
-        return comparison.isSame(before, after) ? Optional.empty() : Optional.of(new Difference(comparison.differing, comparison.isField));
+        return comparison.isSame(before, after)
+                ? Optional.empty()
+                : Optional.of(new Difference(comparison.differing, comparison.isField));
     }
 
     private boolean isSame(@Nullable Object before, @Nullable Object after) {
@@ -74,13 +77,13 @@ final class ReadBackComparison {
             return (!(before instanceof Object[]) && Objects.deepEquals(before, after))
                     || isSame(elementsOf(before), elementsOf(after));
         }
-Converter converter = Converters.findForValue(before);
-if (converter instanceof JsonNodeConverter json) {
-return json.isSame(before, after);
-} else if (converter != null) {
-Converter other = Converters.findForValue(after);
-return other != null && isSame(converter.toSupported(before), other.toSupported(after));
-} else if (before.getClass() == after.getClass() && Component.isRecordLike(before.getClass())) {
+        Converter converter = Converters.findForValue(before);
+        if (converter instanceof JsonNodeConverter json) {
+            return json.isSame(before, after);
+        } else if (converter != null) {
+            Converter other = Converters.findForValue(after);
+            return other != null && isSame(converter.toSupported(before), other.toSupported(after));
+        } else if (before.getClass() == after.getClass() && Component.isRecordLike(before.getClass())) {
             return owners == null ? hasSameComponents(before, after) : hasSameState(before, after, owners);
         }
         return isSameScalar(before, after);
@@ -97,7 +100,8 @@ return other != null && isSame(converter.toSupported(before), other.toSupported(
         boolean isSame = hasSameComponents(before, after);
         Class<?> type = before.getClass();
         if (isSame && BeanClass.isBean(type)) {
-            differing = BeanClass.of(type).findLostField(before, after, path)
+            differing = BeanClass.of(type)
+                    .findLostField(before, after, path)
                     .map(field -> new Component(type, field.getName(), field, "", Component.Presence.LENIENT))
                     .orElse(null);
             isField = differing != null;
@@ -144,19 +148,23 @@ return other != null && isSame(converter.toSupported(before), other.toSupported(
         }
         Map<?, ?> byKey = new HashMap<>(after); // A sorted map would throw for a key of another class.
         return before.keySet().stream().allMatch(byKey::containsKey)
-? before.entrySet().stream().allMatch(entry -> isSame(entry.getValue(), byKey.get(entry.getKey()))) && (owners == null || hasSameElements(before.keySet(), after.keySet()))
-: hasSameElements(MapEntries.listOf(before), MapEntries.listOf(after)); // Its keys may lack equals.
+                ? before.entrySet().stream().allMatch(entry -> isSame(entry.getValue(), byKey.get(entry.getKey())))
+                        && (owners == null || hasSameElements(before.keySet(), after.keySet()))
+                : hasSameElements(MapEntries.listOf(before), MapEntries.listOf(after)); // Its keys may lack equals.
     }
 
     /** An equal element is the likeliest counterpart, so it is tried first, and a difference from it is the one to report. */
     private boolean hasSameElementsInDepth(Collection<?> before, Collection<?> after) {
         Map<@Nullable Object, List<@Nullable Object>> unmatched = new LinkedHashMap<>();
-        after.forEach(element -> unmatched.computeIfAbsent(element, first -> new ArrayList<>()).add(element));
+        after.forEach(element ->
+                unmatched.computeIfAbsent(element, first -> new ArrayList<>()).add(element));
         for (Object element : before) {
             List<@Nullable Object> equal = unmatched.get(element);
             if (equal == null || !removeSame(element, equal)) {
                 Difference nearest = new Difference(differing, isField);
-                Optional<List<@Nullable Object>> found = unmatched.values().stream().filter(others -> removeSame(element, others)).findFirst();
+                Optional<List<@Nullable Object>> found = unmatched.values().stream()
+                        .filter(others -> removeSame(element, others))
+                        .findFirst();
                 if (found.isEmpty()) {
                     differing = nearest.component();
                     isField = nearest.isField();

@@ -1,7 +1,5 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.LinkedHashSet;
-import java.util.function.Supplier;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.foundation.schema.DeclaredChange;
 import java.lang.invoke.MethodType;
@@ -14,6 +12,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,6 +20,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -57,20 +57,21 @@ final class SchemaDescriber {
                     + "Map, SortedMap, Optional, OptionalInt, OptionalLong, OptionalDouble, primitive types, "
                     + joinSimpleNames(SCALAR_TYPES);
 
-    private static final String REMEDY = "\nList each Conversion in a ConversionProvider, or use " + SUPPORTED_TYPES_TEXT;
+    private static final String REMEDY =
+            "\nList each Conversion in a ConversionProvider, or use " + SUPPORTED_TYPES_TEXT;
 
-private final String entityTypeName;
+    private final String entityTypeName;
     private final Set<JavaType> seen = new HashSet<>();
     /**
- * The converted types that are currently being described. They are described inline, so one that contains itself
- * would recurse forever, unless a record lies in between.
- */
-private Set<JavaType> conversionsInProgress = new HashSet<>();
+     * The converted types that are currently being described. They are described inline, so one that contains itself
+     * would recurse forever, unless a record lies in between.
+     */
+    private Set<JavaType> conversionsInProgress = new HashSet<>();
 
-private final Set<String> problems = new LinkedHashSet<>();
-private boolean hasUnsupportedClass;
-/** The number of enclosing calls of {@link #collectProblems}. */
-private int depth;
+    private final Set<String> problems = new LinkedHashSet<>();
+    private boolean hasUnsupportedClass;
+    /** The number of enclosing calls of {@link #collectProblems}. */
+    private int depth;
 
     private final TreeSet<String> typeLines = new TreeSet<>();
     /** Enum lines that list the constants by {@code toString()}. The protocol hash uses these. */
@@ -101,10 +102,10 @@ private int depth;
             return true;
         }
         Converter converter = Converters.find(type);
-if (converter != null && !(converter instanceof KotlinValueClass)) {
-return false; // Nothing is known about the class, and its conversion must run for local calls too.
-}
-JavaType content = wrappedType(type);
+        if (converter != null && !(converter instanceof KotlinValueClass)) {
+            return false; // Nothing is known about the class, and its conversion must run for local calls too.
+        }
+        JavaType content = wrappedType(type);
         if (content != null) {
             return isDeeplyImmutable(content, visited);
         }
@@ -131,10 +132,14 @@ JavaType content = wrappedType(type);
         } else if (type.getContentType() != null) {
             return containsBean(type.getContentType(), visited);
         } else if (Component.isRecordLike(raw)) {
-            return BeanClass.isBean(raw) || Component.listOf(raw).stream().anyMatch(component -> containsBean(component.resolveType(type), visited));
+            return BeanClass.isBean(raw)
+                    || Component.listOf(raw).stream()
+                            .anyMatch(component -> containsBean(component.resolveType(type), visited));
         }
-        return isAbstractSealedType(raw) && WireNames.leafSubtypes(raw).stream()
-                .anyMatch(leaf -> containsBean(WireCodec.typeFactory().constructSpecializedType(type, leaf), visited));
+        return isAbstractSealedType(raw)
+                && WireNames.leafSubtypes(raw).stream()
+                        .anyMatch(leaf ->
+                                containsBean(WireCodec.typeFactory().constructSpecializedType(type, leaf), visited));
     }
 
     static boolean isScalar(Class<?> type) {
@@ -142,20 +147,31 @@ JavaType content = wrappedType(type);
     }
 
     /** Returns whether values of a class may occur without a conversion, so that a conversion would change their format. */
-static boolean overlapsBuiltInType(Class<?> type) {
-boolean isJdkContainer = type.getName().startsWith("java.") && (Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type));
-return isJdkContainer || type.isPrimitive() || type.isArray() || type.isEnum() || type.isRecord()
-|| type == Record.class || type == Enum.class || type == Iterable.class
-|| OptionalModule.isOptional(type) || KotlinClass.isDataClassOrObject(type) || KotlinValueClass.isValueClass(type)
-|| SCALAR_TYPES.stream().anyMatch(scalar -> type.isAssignableFrom(scalar) || scalar.isAssignableFrom(type));
-}
+    static boolean overlapsBuiltInType(Class<?> type) {
+        boolean isJdkContainer = type.getName().startsWith("java.")
+                && (Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type));
+        return isJdkContainer
+                || type.isPrimitive()
+                || type.isArray()
+                || type.isEnum()
+                || type.isRecord()
+                || type == Record.class
+                || type == Enum.class
+                || type == Iterable.class
+                || OptionalModule.isOptional(type)
+                || KotlinClass.isDataClassOrObject(type)
+                || KotlinValueClass.isValueClass(type)
+                || SCALAR_TYPES.stream()
+                        .anyMatch(scalar -> type.isAssignableFrom(scalar) || scalar.isAssignableFrom(type));
+    }
 
-/** Returns whether the keys of a map that have this class are encoded as text. */
-static boolean isTextKey(Class<?> type) {
-return type.isEnum() || MAP_KEY_TYPES.contains(MethodType.methodType(type).wrap().returnType());
-}
+    /** Returns whether the keys of a map that have this class are encoded as text. */
+    static boolean isTextKey(Class<?> type) {
+        return type.isEnum()
+                || MAP_KEY_TYPES.contains(MethodType.methodType(type).wrap().returnType());
+    }
 
-/** Returns whether a type is sealed and has no direct instances. */
+    /** Returns whether a type is sealed and has no direct instances. */
     private static boolean isAbstractSealedType(Class<?> type) {
         return WireNames.isSealedHierarchy(type)
                 && (type.isInterface() || KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.SEALED);
@@ -164,7 +180,8 @@ return type.isEnum() || MAP_KEY_TYPES.contains(MethodType.methodType(type).wrap(
     /** Returns the type that an {@code Optional} or a Kotlin value class is encoded as; null for any other type. */
     static @Nullable JavaType wrappedType(JavaType type) {
         return KotlinValueClass.isValueClass(type.getRawClass())
-                ? KotlinValueClass.of(type.getRawClass()).supportedType(type) : OptionalModule.valueTypeOf(type);
+                ? KotlinValueClass.of(type.getRawClass()).supportedType(type)
+                : OptionalModule.valueTypeOf(type);
     }
 
     /**
@@ -178,15 +195,16 @@ return type.isEnum() || MAP_KEY_TYPES.contains(MethodType.methodType(type).wrap(
     }
 
     /** Returns a hint to append to an error message about a request or an event that is not record-like. */
-static String recordHint(Class<?> type) {
-if (Converters.find(type) != null && !KotlinValueClass.isValueClass(type)) {
-return "; wrap it in a record with one component of the type " + type.getSimpleName();
-}
-return kotlinHint(type).isEmpty() && !Component.isRecordLike(type) && !Modifier.isAbstract(type.getModifiers())
-? "; if it is a bean, annotate it with @WireBean" : kotlinHint(type);
-}
+    static String recordHint(Class<?> type) {
+        if (Converters.find(type) != null && !KotlinValueClass.isValueClass(type)) {
+            return "; wrap it in a record with one component of the type " + type.getSimpleName();
+        }
+        return kotlinHint(type).isEmpty() && !Component.isRecordLike(type) && !Modifier.isAbstract(type.getModifiers())
+                ? "; if it is a bean, annotate it with @WireBean"
+                : kotlinHint(type);
+    }
 
-/**
+    /**
      * Returns one line for each record, enum and sealed type described so far, sorted, in the form that the protocol
      * hash uses.
      */
@@ -248,34 +266,34 @@ return kotlinHint(type).isEmpty() && !Component.isRecordLike(type) && !Modifier.
      * @param location where the type occurs, such as {@code Counter.Add}, for error messages
      */
     String describe(JavaType type, String location) {
-return collectProblems(() -> describeType(type, location));
-}
+        return collectProblems(() -> describeType(type, location));
+    }
 
-/**
- * Runs descriptions, and continues after a type that cannot be serialized.
- *
- * @throws IllegalArgumentException from the outermost call, with one line for each problem
- */
-String collectProblems(Supplier<String> description) {
-String text = "";
-depth++;
-try {
-text = description.get();
-} catch (IllegalArgumentException problem) {
-if (depth == 1 && problems.isEmpty()) {
-throw hasUnsupportedClass ? new IllegalArgumentException(problem.getMessage() + REMEDY) : problem;
-}
-problems.add(String.valueOf(problem.getMessage()));
-} finally {
-depth--;
-}
-if (depth == 0 && !problems.isEmpty()) {
-throw new IllegalArgumentException(String.join("\n", problems) + (hasUnsupportedClass ? REMEDY : ""));
-}
-return text;
-}
+    /**
+     * Runs descriptions, and continues after a type that cannot be serialized.
+     *
+     * @throws IllegalArgumentException from the outermost call, with one line for each problem
+     */
+    String collectProblems(Supplier<String> description) {
+        String text = "";
+        depth++;
+        try {
+            text = description.get();
+        } catch (IllegalArgumentException problem) {
+            if (depth == 1 && problems.isEmpty()) {
+                throw hasUnsupportedClass ? new IllegalArgumentException(problem.getMessage() + REMEDY) : problem;
+            }
+            problems.add(String.valueOf(problem.getMessage()));
+        } finally {
+            depth--;
+        }
+        if (depth == 0 && !problems.isEmpty()) {
+            throw new IllegalArgumentException(String.join("\n", problems) + (hasUnsupportedClass ? REMEDY : ""));
+        }
+        return text;
+    }
 
-private String describeType(JavaType type, String location) {
+    private String describeType(JavaType type, String location) {
         Class<?> raw = type.getRawClass();
         if (isScalar(raw)) {
             return raw.getSimpleName();
@@ -284,12 +302,12 @@ private String describeType(JavaType type, String location) {
             return Void.class.getSimpleName();
         }
         Converter converter = Converters.find(type);
-if (converter instanceof MapEntries entries) {
-requireMapInterface(type, location);
-return "Set<" + describe(entries.entryType(), location) + ">";
-} else if (converter != null) {
-return describeConverted(type, converter, location);
-}
+        if (converter instanceof MapEntries entries) {
+            requireMapInterface(type, location);
+            return "Set<" + describe(entries.entryType(), location) + ">";
+        } else if (converter != null) {
+            return describeConverted(type, converter, location);
+        }
         JavaType content = OptionalModule.valueTypeOf(type);
         if (content != null) {
             return describeOptional(type, content, location);
@@ -322,45 +340,47 @@ return describeConverted(type, converter, location);
             return describeSealedType(type, location);
         }
         throw newRefusal(type, location);
-}
+    }
 
-private IllegalArgumentException newRefusal(JavaType type, String location) {
-hasUnsupportedClass = true;
-Class<?> raw = type.getRawClass();
-String name = raw.getSimpleName();
-String conversion = "Conversion.of(" + name + ".class, " + name + "Value.class, to, from)";
-String remedy;
-if (raw == Object.class) {
-remedy = "declare its class, or use JsonNode for data of any shape";
-} else if (overlapsBuiltInType(raw)) {
-remedy = "declare it as a supported type, such as List or Map";
-} else if (raw.getName().startsWith("java.") || Modifier.isAbstract(raw.getModifiers())) {
-remedy = "declare " + conversion;
-} else {
-remedy = "annotate it with @WireBean, or declare Conversion.bean(" + name + ".class) or " + conversion;
-}
-return new IllegalArgumentException(location + " cannot be serialized: it is or contains " + type.toCanonical() + "; " + remedy + kotlinHint(raw));
-}
+    private IllegalArgumentException newRefusal(JavaType type, String location) {
+        hasUnsupportedClass = true;
+        Class<?> raw = type.getRawClass();
+        String name = raw.getSimpleName();
+        String conversion = "Conversion.of(" + name + ".class, " + name + "Value.class, to, from)";
+        String remedy;
+        if (raw == Object.class) {
+            remedy = "declare its class, or use JsonNode for data of any shape";
+        } else if (overlapsBuiltInType(raw)) {
+            remedy = "declare it as a supported type, such as List or Map";
+        } else if (raw.getName().startsWith("java.") || Modifier.isAbstract(raw.getModifiers())) {
+            remedy = "declare " + conversion;
+        } else {
+            remedy = "annotate it with @WireBean, or declare Conversion.bean(" + name + ".class) or " + conversion;
+        }
+        return new IllegalArgumentException(location + " cannot be serialized: it is or contains " + type.toCanonical()
+                + "; " + remedy + kotlinHint(raw));
+    }
 
-private void requireMapInterface(JavaType type, String location) {
-if (!MAP_TYPES.contains(type.getRawClass())) {
-throw newRefusal(type, location);
-}
-requireNaturalOrder(type.getRawClass(), type.getKeyType(), location);
-}
+    private void requireMapInterface(JavaType type, String location) {
+        if (!MAP_TYPES.contains(type.getRawClass())) {
+            throw newRefusal(type, location);
+        }
+        requireNaturalOrder(type.getRawClass(), type.getKeyType(), location);
+    }
 
-private String describeConverted(JavaType type, Converter converter, String location) {
-converter.requireUsable(location);
-if (!conversionsInProgress.add(type) || conversionsInProgress.size() > WireCodec.MAX_NESTING_DEPTH) {
-String name = WireNames.displayName(type.getRawClass());
-throw new IllegalArgumentException(location + " cannot be serialized: " + (converter instanceof KotlinValueClass
-? "the value class " + name + " contains itself; make it a data class"
-: "the conversion of " + name + " contains that class again; convert it to a record"));
-}
-String content = describe(converter.supportedType(type), location);
-conversionsInProgress.remove(type);
-return content;
-}
+    private String describeConverted(JavaType type, Converter converter, String location) {
+        converter.requireUsable(location);
+        if (!conversionsInProgress.add(type) || conversionsInProgress.size() > WireCodec.MAX_NESTING_DEPTH) {
+            String name = WireNames.displayName(type.getRawClass());
+            throw new IllegalArgumentException(location + " cannot be serialized: "
+                    + (converter instanceof KotlinValueClass
+                            ? "the value class " + name + " contains itself; make it a data class"
+                            : "the conversion of " + name + " contains that class again; convert it to a record"));
+        }
+        String content = describe(converter.supportedType(type), location);
+        conversionsInProgress.remove(type);
+        return content;
+    }
 
     /** An {@code Optional} is encoded as its value or as null, so it is described as its value type. */
     private String describeOptional(JavaType type, JavaType content, String location) {
@@ -386,16 +406,16 @@ return content;
 
     /** Describes the components of a record, such as {@code (by: long)}. */
     String describeComponents(JavaType type, String location) {
-Set<JavaType> outer = conversionsInProgress;
-conversionsInProgress = new HashSet<>();
-try {
-return collectProblems(() -> describeEachComponent(type, location));
-} finally {
-conversionsInProgress = outer;
-}
-}
+        Set<JavaType> outer = conversionsInProgress;
+        conversionsInProgress = new HashSet<>();
+        try {
+            return collectProblems(() -> describeEachComponent(type, location));
+        } finally {
+            conversionsInProgress = outer;
+        }
+    }
 
-private String describeEachComponent(JavaType type, String location) {
+    private String describeEachComponent(JavaType type, String location) {
         Set<String> names = new HashSet<>();
         for (Component component : Component.listOf(type.getRawClass())) {
             if (!names.add(WireNames.nameOf(component))) {
@@ -439,9 +459,11 @@ private String describeEachComponent(JavaType type, String location) {
                                     + " is a member of the sealed type " + name + kotlinHint(leaf));
                 }
                 if (Converters.find(leaf) != null) {
-throw new IllegalArgumentException(location + " cannot be serialized: " + WireNames.displayName(leaf) + " has a conversion, but is a member of the sealed type " + name + "; convert the sealed type instead");
-}
-describe(resolveSubtype(type, leaf, location), location);
+                    throw new IllegalArgumentException(location + " cannot be serialized: "
+                            + WireNames.displayName(leaf) + " has a conversion, but is a member of the sealed type "
+                            + name + "; convert the sealed type instead");
+                }
+                describe(resolveSubtype(type, leaf, location), location);
             }
             typeLines.add(
                     entityTypeName + " family " + name + " = " + String.join(" | ", new TreeSet<>(names.keySet())));
@@ -463,7 +485,8 @@ describe(resolveSubtype(type, leaf, location), location);
 
     private String describeMapKey(JavaType type, String location) {
         if (!isTextKey(type.getRawClass()) && Converters.find(type.getRawClass()) == null) {
-            throw new IllegalArgumentException(location + " cannot be serialized: the keys of a map must be an enum, a record, a class with a conversion, "
+            throw new IllegalArgumentException(location
+                    + " cannot be serialized: the keys of a map must be an enum, a record, a class with a conversion, "
                     + joinSimpleNames(MAP_KEY_TYPES) + ", were " + type.toCanonical());
         }
         return describe(type, location);

@@ -1,6 +1,5 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.Objects;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
@@ -10,6 +9,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 
 /** A part of an encoded value together with this release's shape of it, which shows the components that it lacks. */
@@ -27,7 +27,9 @@ record StoredPart(ValueShape shape, JsonNode value) {
     Map<String, StoredPart> children() {
         Map<String, StoredPart> children = new LinkedHashMap<>();
         if (shape instanceof ValueShape.Struct struct) {
-            struct.properties().forEach((name, property) -> children.put(name, of(property.shape(), PresenceMarks.unmark(value.path(name)))));
+            struct.properties()
+                    .forEach((name, property) ->
+                            children.put(name, of(property.shape(), PresenceMarks.unmark(value.path(name)))));
         } else if (shape instanceof ValueShape.Dictionary map) {
             value.properties().forEach(entry -> children.put(entry.getKey(), of(map.value(), entry.getValue())));
         } else if (shape instanceof ValueShape.Sequence sequence) {
@@ -59,13 +61,14 @@ record StoredPart(ValueShape shape, JsonNode value) {
     }
 
     /** Returns a text by which an element is recognized in a later state: the key of a map entry, or else its content. */
-String identity() {
-return shape instanceof ValueShape.Struct struct && struct.name().equals(ValueShape.Struct.MAP_ENTRY)
-? Objects.requireNonNull(children().get(ValueShape.Struct.MAP_KEY)).knownContent()
-: knownContent();
-}
+    String identity() {
+        return shape instanceof ValueShape.Struct struct && struct.name().equals(ValueShape.Struct.MAP_ENTRY)
+                ? Objects.requireNonNull(children().get(ValueShape.Struct.MAP_KEY))
+                        .knownContent()
+                : knownContent();
+    }
 
-/** Returns a text that is equal for two parts exactly if this release reads the same from them. */
+    /** Returns a text that is equal for two parts exactly if this release reads the same from them. */
     String knownContent() {
         if (!(shape instanceof ValueShape.Struct
                 || shape instanceof ValueShape.Dictionary

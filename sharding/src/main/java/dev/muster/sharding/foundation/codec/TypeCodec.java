@@ -1,6 +1,5 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.HashSet;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -18,6 +17,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.ReadBackComparison.Difference;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -175,12 +175,14 @@ public final class TypeCodec {
         if (loss.isPresent()) {
             Component lost = loss.get().component();
             if (lost != null && loss.get().isField()) {
-                throw new UnserializableMessage(description + " cannot be encoded: the field " + lost.name() + " of " + lost.ownerName()
-                        + " would be lost; give it a getter and a setter that keep its value, or declare it transient");
+                throw new UnserializableMessage(
+                        description + " cannot be encoded: the field " + lost.name() + " of " + lost.ownerName()
+                                + " would be lost; give it a getter and a setter that keep its value, or declare it transient");
             }
             throw new UnserializableMessage(description + " would not be read back whole: "
                     + (lost == null ? "it" : "the component " + lost.name() + " of " + lost.ownerName())
-                    + " changes. If a constructor" + (hasBeans() ? " or a setter" : "") + " changes it each time, move that to a factory method. If it has a set"
+                    + " changes. If a constructor" + (hasBeans() ? " or a setter" : "")
+                    + " changes it each time, move that to a factory method. If it has a set"
                     + " or a map whose entries equals or compareTo does not distinguish, change that method or use a"
                     + " List");
         }
@@ -193,12 +195,10 @@ public final class TypeCodec {
             return Optional.empty();
         }
         ReadBackComparison.findDifference(copy, decode(encodeReadable(copy)), false, hasBeans())
-                .filter(again ->
-                        ReadBackComparison.findDifference(value, copy, true, hasBeans()).isEmpty())
+                .filter(again -> ReadBackComparison.findDifference(value, copy, true, hasBeans())
+                        .isEmpty())
                 .map(Difference::component)
-                .filter(list -> !HAS_WARNED_OF_ORDER
-                        .get(list.owner())
-                        .getAndSet(true))
+                .filter(list -> !HAS_WARNED_OF_ORDER.get(list.owner()).getAndSet(true))
                 .ifPresent(list -> LOG.warn(
                         MutedThreads.NEVER_MUTED,
                         "The constructor of [{}] reorders its component [{}] each time it runs, so a stored value"

@@ -1,11 +1,5 @@
 package dev.muster.sharding.foundation.codec;
 
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonFactory;
@@ -16,16 +10,12 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamWriteConstraints;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.deser.std.JsonNodeDeserializer;
-import com.fasterxml.jackson.databind.ser.BeanSerializerBuilder;
-import com.fasterxml.jackson.databind.ser.PropertyBuilder;
-import com.fasterxml.jackson.databind.util.SimpleBeanPropertyDefinition;
-import java.lang.reflect.Member;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyName;
@@ -37,6 +27,7 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.cfg.MapperConfig;
 import com.fasterxml.jackson.databind.cfg.SerializerFactoryConfig;
 import com.fasterxml.jackson.databind.deser.Deserializers;
+import com.fasterxml.jackson.databind.deser.std.JsonNodeDeserializer;
 import com.fasterxml.jackson.databind.introspect.AccessorNamingStrategy;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
@@ -51,18 +42,27 @@ import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
 import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.BeanSerializerBuilder;
 import com.fasterxml.jackson.databind.ser.BeanSerializerFactory;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import com.fasterxml.jackson.databind.ser.PropertyBuilder;
 import com.fasterxml.jackson.databind.ser.SerializerFactory;
 import com.fasterxml.jackson.databind.ser.std.StdSerializer;
 import com.fasterxml.jackson.databind.type.TypeFactory;
+import com.fasterxml.jackson.databind.util.SimpleBeanPropertyDefinition;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.reflect.Member;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -124,11 +124,11 @@ public final class WireCodec {
     }
 
     /** Reads a part of an encoded value as a tree. The context's own method would expect an application's JSON text. */
-static JsonNode readTree(JsonParser in, DeserializationContext context) throws IOException {
-return JsonNodeDeserializer.getDeserializer(JsonNode.class).deserialize(in, context);
-}
+    static JsonNode readTree(JsonParser in, DeserializationContext context) throws IOException {
+        return JsonNodeDeserializer.getDeserializer(JsonNode.class).deserialize(in, context);
+    }
 
-/** Returns a parser that reads an encoded value token by token. */
+    /** Returns a parser that reads an encoded value token by token. */
     public static JsonParser createParser(byte[] bytes) throws IOException {
         return MAPPER.createParser(bytes);
     }
@@ -218,34 +218,44 @@ return JsonNodeDeserializer.getDeserializer(JsonNode.class).deserialize(in, cont
         protected JsonSerializer<?> _createSerializer2(
                 SerializerProvider provider, JavaType type, BeanDescription bean, boolean isStatic)
                 throws JsonMappingException {
-            if (!(type.isRecordType() && type.isTypeOrSubTypeOf(Map.Entry.class)) && !BeanClass.isBean(type.getRawClass())) {
-// The serializer of the declared bean rejects an element of a subclass.
-                boolean holdsBeans = type.getContentType() != null && BeanClass.isBean(type.getContentType().getRawClass());
+            if (!(type.isRecordType() && type.isTypeOrSubTypeOf(Map.Entry.class))
+                    && !BeanClass.isBean(type.getRawClass())) {
+                // The serializer of the declared bean rejects an element of a subclass.
+                boolean holdsBeans = type.getContentType() != null
+                        && BeanClass.isBean(type.getContentType().getRawClass());
                 return super._createSerializer2(provider, holdsBeans ? type.withStaticTyping() : type, bean, isStatic);
-}
-JsonSerializer<?> serializer = constructBeanOrAddOnSerializer(provider, type, bean, isStatic);
-for (BeanSerializerModifier modifier : _factoryConfig.serializerModifiers()) {
-serializer = modifier.modifySerializer(provider.getConfig(), bean, serializer);
-}
-return serializer;
+            }
+            JsonSerializer<?> serializer = constructBeanOrAddOnSerializer(provider, type, bean, isStatic);
+            for (BeanSerializerModifier modifier : _factoryConfig.serializerModifiers()) {
+                serializer = modifier.modifySerializer(provider.getConfig(), bean, serializer);
+            }
+            return serializer;
         }
 
-@Override
-protected List<BeanPropertyWriter> findBeanProperties(SerializerProvider provider, BeanDescription bean, BeanSerializerBuilder builder) throws JsonMappingException {
-if (!BeanClass.isBean(bean.getBeanClass())) {
-return super.findBeanProperties(provider, bean, builder);
-}
-Map<Member, AnnotatedMember> members = new HashMap<>();
-bean.getClassInfo().memberMethods().forEach(method -> members.put(method.getMember(), method));
-bean.getClassInfo().fields().forEach(field -> members.put(field.getMember(), field));
-PropertyBuilder properties = constructPropertyBuilder(provider.getConfig(), bean);
-List<BeanPropertyWriter> writers = new ArrayList<>();
-for (Component component : Component.listOf(bean.getBeanClass())) {
-AnnotatedMember reader = Objects.requireNonNull(members.get(component.reader()));
-writers.add(_constructWriter(provider, SimpleBeanPropertyDefinition.construct(provider.getConfig(), reader, PropertyName.construct(component.name())), properties, false, reader));
-}
-return writers;
-}
+        @Override
+        protected List<BeanPropertyWriter> findBeanProperties(
+                SerializerProvider provider, BeanDescription bean, BeanSerializerBuilder builder)
+                throws JsonMappingException {
+            if (!BeanClass.isBean(bean.getBeanClass())) {
+                return super.findBeanProperties(provider, bean, builder);
+            }
+            Map<Member, AnnotatedMember> members = new HashMap<>();
+            bean.getClassInfo().memberMethods().forEach(method -> members.put(method.getMember(), method));
+            bean.getClassInfo().fields().forEach(field -> members.put(field.getMember(), field));
+            PropertyBuilder properties = constructPropertyBuilder(provider.getConfig(), bean);
+            List<BeanPropertyWriter> writers = new ArrayList<>();
+            for (Component component : Component.listOf(bean.getBeanClass())) {
+                AnnotatedMember reader = Objects.requireNonNull(members.get(component.reader()));
+                writers.add(_constructWriter(
+                        provider,
+                        SimpleBeanPropertyDefinition.construct(
+                                provider.getConfig(), reader, PropertyName.construct(component.name())),
+                        properties,
+                        false,
+                        reader));
+            }
+            return writers;
+        }
     }
 
     /** Rejects a null map key with a clearer message than Jackson's. */
@@ -315,7 +325,7 @@ return writers;
 
         /**
          * A Kotlin class is encoded from the fields of its components, which the next method names, and never from
-* getters. The properties of a bean are not detected either.
+         * getters. The properties of a bean are not detected either.
          */
         @Override
         public VisibilityChecker<?> findAutoDetectVisibility(AnnotatedClass annotated, VisibilityChecker<?> checker) {

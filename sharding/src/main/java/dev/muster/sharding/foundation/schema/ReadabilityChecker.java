@@ -173,8 +173,8 @@ public final class ReadabilityChecker {
         if (mode == Mode.REQUEST) {
             for (Map.Entry<String, JsonNode> part : value.properties()) {
                 String name = part.getKey();
-                boolean hasValue =
-                        !isEmptyValue(part.getValue()) || presentNames.contains(part.getValue().isNull() ? nullMarkOf(name) : name);
+                boolean hasValue = !isEmptyValue(part.getValue())
+                        || presentNames.contains(part.getValue().isNull() ? nullMarkOf(name) : name);
                 if (hasValue && !name.equals(TYPE_PROPERTY) && !components.containsKey(name)) {
                     return Optional.of("the component " + name);
                 }

@@ -9,7 +9,6 @@ import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WireBean;
-
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -136,7 +135,8 @@ class BeanLossTest {
         EntityKit<Wallet> kit = EntityKit.of(Wallet::new, "ann");
         kit.ask(new Wallet.Put(Set.of(card("1234"))));
 
-        assertThatThrownBy(() -> kit.ask(new Wallet.Put(Set.of(card("12345678")))).reply())
+        assertThatThrownBy(
+                        () -> kit.ask(new Wallet.Put(Set.of(card("12345678")))).reply())
                 .isInstanceOf(UnserializableMessage.class)
                 .hasMessageContaining("the field number of BeanLossTest.Card would be lost");
         assertThat(kit.ask(new Wallet.Numbers()).reply()).containsExactly("1234");

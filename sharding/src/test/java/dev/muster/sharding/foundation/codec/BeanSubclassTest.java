@@ -1,22 +1,22 @@
 package dev.muster.sharding.foundation.codec;
 
-import dev.muster.sharding.foundation.codec.ExistingClasses.Pile;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.EntityKit;
-import dev.muster.sharding.Entity;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityKit;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WireBean;
+import dev.muster.sharding.foundation.codec.ExistingClasses.Pile;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -64,8 +64,10 @@ class BeanSubclassTest {
 
     @Test
     void a_subclass_is_refused_whichever_type_is_encoded_first() {
-        TypeCodec pile = TypeCodec.of(WireCodec.typeFactory().constructParametricType(Pile.class, Animal.class), "a pile");
-        TypeCodec list = TypeCodec.of(WireCodec.typeFactory().constructParametricType(List.class, Animal.class), "a list");
+        TypeCodec pile =
+                TypeCodec.of(WireCodec.typeFactory().constructParametricType(Pile.class, Animal.class), "a pile");
+        TypeCodec list =
+                TypeCodec.of(WireCodec.typeFactory().constructParametricType(List.class, Animal.class), "a list");
         pile.encode(new Pile<>(List.of(new Animal())));
 
         assertThatThrownBy(() -> list.encode(List.of(new Dog()))).hasMessageContaining("extends a bean");
@@ -95,11 +97,11 @@ class BeanSubclassTest {
                 new Place<>(new TypeReference<List<Optional<Base>>>() {}, bean -> List.of(Optional.of(bean))),
                 new Place<>(new TypeReference<Box<Optional<Base>>>() {}, bean -> new Box<>(Optional.of(bean))),
                 new Place<>(new TypeReference<Pile<Base>>() {}, bean -> new Pile<>(List.of(bean))),
-new Place<>(new TypeReference<Box<Pile<Base>>>() {}, bean -> new Box<>(new Pile<>(List.of(bean)))),
-new Place<>(new TypeReference<Result<Base>>() {}, Found::new),
-new Place<>(new TypeReference<Result<List<Base>>>() {}, bean -> new Found<>(List.of(bean))),
-new Place<>(new TypeReference<Map<String, List<Base>>>() {}, bean -> Map.of("a", List.of(bean))),
-new Place<>(new TypeReference<List<Box<Base>>>() {}, bean -> List.of(new Box<>(bean))));
+                new Place<>(new TypeReference<Box<Pile<Base>>>() {}, bean -> new Box<>(new Pile<>(List.of(bean)))),
+                new Place<>(new TypeReference<Result<Base>>() {}, Found::new),
+                new Place<>(new TypeReference<Result<List<Base>>>() {}, bean -> new Found<>(List.of(bean))),
+                new Place<>(new TypeReference<Map<String, List<Base>>>() {}, bean -> Map.of("a", List.of(bean))),
+                new Place<>(new TypeReference<List<Box<Base>>>() {}, bean -> List.of(new Box<>(bean))));
     }
 
     @ParameterizedTest

@@ -1,13 +1,5 @@
 package dev.muster.sharding.foundation.codec;
 
-import dev.muster.sharding.Conversion;
-import dev.muster.sharding.ConversionProvider;
-import dev.muster.sharding.WireBean;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Date;
-import java.util.List;
-import java.util.Objects;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -16,7 +8,15 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonPOJOBuilder;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.jsontype.impl.LaissezFaireSubTypeValidator;
+import dev.muster.sharding.Conversion;
+import dev.muster.sharding.ConversionProvider;
+import dev.muster.sharding.WireBean;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 
 /** Classes of the kinds that an existing application has, most without {@code equals}, and their conversions. */
@@ -29,11 +29,16 @@ public final class ExistingClasses implements ConversionProvider {
                 .activateDefaultTyping(LaissezFaireSubTypeValidator.instance, ObjectMapper.DefaultTyping.NON_FINAL)
                 .build();
         return List.of(
-                Conversion.of(Money.class, MoneyValue.class, money -> new MoneyValue(money.cents, "EUR"), value -> new Money(value.cents())),
+                Conversion.of(
+                        Money.class,
+                        MoneyValue.class,
+                        money -> new MoneyValue(money.cents, "EUR"),
+                        value -> new Money(value.cents())),
                 Conversion.of(Sku.class, String.class, Sku::format, Sku::parse),
                 Conversion.of(Path.class, String.class, Path::toString, Path::of),
                 Conversion.of(Pattern.class, String.class, Pattern::pattern, Pattern::compile)
-                        .withEquality((first, second) -> first.pattern().equals(second.pattern()) && first.flags() == second.flags()),
+                        .withEquality((first, second) ->
+                                first.pattern().equals(second.pattern()) && first.flags() == second.flags()),
                 Conversion.of(Pile.class, List.class, pile -> pile.items, items -> new Pile<Object>(items)),
                 Conversion.of(Account.class, Long.class, account -> account.id, Account::new),
                 Conversion.of(Page.class, List.class, page -> List.copyOf(page), rows -> new Page<Object>(rows)),
