@@ -1,9 +1,9 @@
 package dev.muster.runtime;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.runtime.schedule.Schedule;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.function.Function;
@@ -61,9 +61,11 @@ public final class CronSchedule {
     }
 
     /** Returns a schedule whose requests carry a context, such as a tenant. By default, they have none. */
-public CronSchedule withContext(RequestContext context) { return new CronSchedule(definition.withContext(context)); }
+    public CronSchedule withContext(RequestContext context) {
+        return new CronSchedule(definition.withContext(context));
+    }
 
-Schedule<?> definition() {
+    Schedule<?> definition() {
         return definition;
     }
 

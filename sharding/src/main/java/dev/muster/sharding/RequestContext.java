@@ -153,7 +153,7 @@ public final class RequestContext {
     /** Makes this the current context of the calling thread until the result is closed, as a servlet filter would. */
     public Scope makeCurrent() {
         RequestContext previous = replaceCurrent(this);
-return () -> replaceCurrent(previous);
+        return () -> replaceCurrent(previous);
     }
 
     /** Checks the form of a key, and returns it. */

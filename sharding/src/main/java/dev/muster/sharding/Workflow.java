@@ -207,8 +207,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /** These messages keep a workflow going, and no application can send them. */
     @Override
     final boolean isSubjectToCheck(Object request) {
-        return !(request instanceof Returned<?, ?> || request instanceof Inherit<?, ?> || request instanceof ChildEnded<?, ?>
-                || request instanceof UndoChild<?, ?> || request instanceof ReleaseChild<?, ?>);
+        return !(request instanceof Returned<?, ?>
+                || request instanceof Inherit<?, ?>
+                || request instanceof ChildEnded<?, ?>
+                || request instanceof UndoChild<?, ?>
+                || request instanceof ReleaseChild<?, ?>);
     }
 
     /**
@@ -765,7 +768,8 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /** Gives the {@link WorkflowRuntime} access to this workflow's protected and package-private members. */
     private final class RunnerHost implements WorkflowHost<W, P> {
         @Override
-        public void sendRetryToSelf(RequestContext context) { self().withContext(context).tell(new Retry<W, P>());
+        public void sendRetryToSelf(RequestContext context) {
+            self().withContext(context).tell(new Retry<W, P>());
         }
 
         @Override

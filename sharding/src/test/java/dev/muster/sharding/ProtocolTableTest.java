@@ -137,7 +137,6 @@ class ProtocolTableTest {
     }
 
     public static final class Keyed extends Entity<Keyed> {
-        
 
         public record Look() implements Request<Keyed, Map<Double, String>> {}
 

@@ -1,5 +1,9 @@
 package dev.muster.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
 import dev.muster.sharding.Conversion;
@@ -7,24 +11,19 @@ import dev.muster.sharding.ConversionProvider;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import java.io.IOException;
-import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-
-
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 @Tag("real-time")
@@ -38,7 +37,8 @@ public class ExistingClassesTest {
     public static final class Conversions implements ConversionProvider {
         @Override
         public List<Conversion> conversions() {
-            return List.of(Conversion.of(Path.class, String.class, Path::toString, Path::of), Conversion.bean(Upload.class));
+            return List.of(
+                    Conversion.of(Path.class, String.class, Path::toString, Path::of), Conversion.bean(Upload.class));
         }
     }
 
@@ -61,8 +61,13 @@ public class ExistingClassesTest {
 
     @BeforeAll
     static void start(@TempDir Path data) {
-        node = Node.named("files").port(0).profile(Profile.LOCAL).data(data).entity(Folder.class, Folder::new)
-                .api(0, api -> api.expose(Folder.class, Folder.Put.class)).start();
+        node = Node.named("files")
+                .port(0)
+                .profile(Profile.LOCAL)
+                .data(data)
+                .entity(Folder.class, Folder::new)
+                .api(0, api -> api.expose(Folder.class, Folder.Put.class))
+                .start();
     }
 
     @AfterAll
@@ -77,10 +82,15 @@ public class ExistingClassesTest {
         upload.extra = JSON.readTree("{\"a\":[1,2.5]}");
         upload.owners = Map.of(new Owner(1), "ann");
 
-        try (MusterClient client = MusterClient.builder().urls(node.apiAddress()).askTimeout(Duration.ofMinutes(1)).build()) {
+        try (MusterClient client = MusterClient.builder()
+                .urls(node.apiAddress())
+                .askTimeout(Duration.ofMinutes(1))
+                .build()) {
             Upload reply = client.entity(Folder.class, "client").await(new Folder.Put(upload));
 
-            assertThat(reply).extracting("file", "extra", "owners").containsExactly(upload.file, upload.extra, upload.owners);
+            assertThat(reply)
+                    .extracting("file", "extra", "owners")
+                    .containsExactly(upload.file, upload.extra, upload.owners);
         }
     }
 
@@ -97,11 +107,14 @@ public class ExistingClassesTest {
 
     @Test
     void the_openapi_document_has_the_properties_of_a_bean() throws Exception {
-        JsonNode document = JSON.readTree(send(HttpRequest.newBuilder(uri("/openapi.json"))).body());
+        JsonNode document =
+                JSON.readTree(send(HttpRequest.newBuilder(uri("/openapi.json"))).body());
 
         JsonNode properties = document.at("/components/schemas/ExistingClassesTestUploadInput/properties");
 
-        assertThat(properties.at("/file/anyOf/0/type").asText()).as("%s", document.get("components")).isEqualTo("string");
+        assertThat(properties.at("/file/anyOf/0/type").asText())
+                .as("%s", document.get("components"))
+                .isEqualTo("string");
         assertThat(properties.at("/extra/anyOf/0").has("type")).isFalse();
         assertThat(properties.at("/owners/anyOf/0/type").asText()).isEqualTo("array");
     }

@@ -1,6 +1,5 @@
 package dev.muster.runtime.admin;
 
-import dev.muster.sharding.bridge.OutsideCalls;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.feature.NodeServices;
@@ -15,6 +14,7 @@ import dev.muster.sharding.WorkflowDetails;
 import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.bridge.EntityTypeAccess;
+import dev.muster.sharding.bridge.OutsideCalls;
 import dev.muster.sharding.bridge.StoredWorkflow;
 import dev.muster.sharding.spi.RepairPreview;
 import java.time.Duration;
@@ -296,7 +296,9 @@ final class WorkflowEndpoints {
     private <R> R ask(EntityType<?> type, String id, Request<AnyWorkflow, R> request) {
         EntityRef<AnyWorkflow> workflow = node.sharding().entity((Class<AnyWorkflow>) type.type(), id);
         try {
-            return OutsideCalls.askUnchecked(workflow, request, ASK_TIMEOUT).toCompletableFuture().join();
+            return OutsideCalls.askUnchecked(workflow, request, ASK_TIMEOUT)
+                    .toCompletableFuture()
+                    .join();
         } catch (CompletionException failed) {
             throw failed.getCause() instanceof EntityException cause ? cause : failed;
         }

@@ -102,7 +102,7 @@ final class OpenApiScalars {
             case STRING -> ofType("string");
             case UUID -> ofType("string").put("format", "uuid");
             case JSON -> JsonNodeFactory.instance.objectNode().put("description", "Any JSON value.");
-case BYTES -> ofType("string").put("format", "byte").put("contentEncoding", "base64");
+            case BYTES -> ofType("string").put("format", "byte").put("contentEncoding", "base64");
         };
     }
 

@@ -1,10 +1,10 @@
 package dev.muster.runtime.consumer;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -22,13 +22,13 @@ final class CollectingSender<M> implements Sender {
 
     private final Converter<M> converter;
     private final RequestContext eventContext;
-private final List<M> messages = new ArrayList<>();
+    private final List<M> messages = new ArrayList<>();
 
     @GuardedBy("this")
     private boolean isClosed;
 
     private CollectingSender(Converter<M> converter, RequestContext eventContext) {
-this.eventContext = eventContext;
+        this.eventContext = eventContext;
         this.converter = converter;
     }
 
@@ -65,11 +65,13 @@ this.eventContext = eventContext;
         };
     }
 
-    private synchronized <E extends Entity<E>> void collect(Class<E> type, String id, Request<E, ?> message, RequestContext context) {
+    private synchronized <E extends Entity<E>> void collect(
+            Class<E> type, String id, Request<E, ?> message, RequestContext context) {
         if (isClosed) {
             throw new IllegalStateException("a consumer must send its messages before its function returns");
         }
-        messages.add(converter.convert(type, id, Objects.requireNonNull(message, "the message must not be null"), context));
+        messages.add(
+                converter.convert(type, id, Objects.requireNonNull(message, "the message must not be null"), context));
     }
 
     private synchronized void close() {

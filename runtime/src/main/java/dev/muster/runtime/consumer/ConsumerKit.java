@@ -237,7 +237,9 @@ public final class ConsumerKit<E extends Entity<E>, V> {
         return List.copyOf(sent);
     }
 
-    private static <T extends Entity<T>> Message toValidatedMessage(Class<T> type, String id, Request<T, ?> request, RequestContext context) { ForwardedMessage.requireSendable(type, id, request);
+    private static <T extends Entity<T>> Message toValidatedMessage(
+            Class<T> type, String id, Request<T, ?> request, RequestContext context) {
+        ForwardedMessage.requireSendable(type, id, request);
         return new Message(type, id, request);
     }
 

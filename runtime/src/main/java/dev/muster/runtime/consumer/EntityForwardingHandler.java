@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 /**
  * Turns a consumer's events into messages to other entities. There is one {@link Forwarder} per source entity. It
  * stores the messages together with the event's sequence number, so each event takes effect once, even if the event log
- * delivers it again. 
+ * delivers it again.
  */
 final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<V> {
     /** Multiplied by the forwarder's ask timeout, this is about as long as the time limit for one event. */
@@ -70,7 +70,11 @@ final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<
             return CompletableFuture.completedFuture(null);
         }
         // Any context keeps the request away from a node that could not read those of the messages.
-        RequestContext context = messages.stream().map(ForwardedMessage::context).filter(each -> !each.isEmpty()).findAny().orElse(RequestContext.empty());
+        RequestContext context = messages.stream()
+                .map(ForwardedMessage::context)
+                .filter(each -> !each.isEmpty())
+                .findAny()
+                .orElse(RequestContext.empty());
         return ask(control, forwarder.withContext(context), new Forward(position, messages));
     }
 
@@ -116,6 +120,8 @@ final class EntityForwardingHandler<V> implements SequentialTarget.EventHandler<
         });
     }
 
-    private <E extends Entity<E>> ForwardedMessage encodeMessage(Class<E> type, String id, Request<E, ?> message, RequestContext context) { return ForwardedMessage.of(host.entity(type, id), message, context);
+    private <E extends Entity<E>> ForwardedMessage encodeMessage(
+            Class<E> type, String id, Request<E, ?> message, RequestContext context) {
+        return ForwardedMessage.of(host.entity(type, id), message, context);
     }
 }

@@ -1,8 +1,8 @@
 package dev.muster.runtime.consumer;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 
 /**
@@ -35,5 +35,6 @@ public interface Sender {
      * erasure has none.
      */
     default Sender withContext(RequestContext context) {
-        throw new UnsupportedOperationException("this Sender does not support withContext(...)"); }
+        throw new UnsupportedOperationException("this Sender does not support withContext(...)");
+    }
 }

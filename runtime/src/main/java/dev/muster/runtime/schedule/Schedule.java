@@ -1,8 +1,8 @@
 package dev.muster.runtime.schedule;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.delivery.Recurrence;
 import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Instant;
@@ -25,7 +25,8 @@ public record Schedule<E extends Entity<E>>(
         Class<E> type,
         Function<Instant, Job<E>> jobs,
         @Nullable Job<E> fixedJob,
-        boolean allowsBacklog, RequestContext context) {
+        boolean allowsBacklog,
+        RequestContext context) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_.-]{1,100}");
 
     /** The request of an occurrence, and its receiver. */
@@ -70,9 +71,11 @@ public record Schedule<E extends Entity<E>>(
     }
 
     public Schedule<E> withoutBacklog() {
-        return new Schedule<>(name, recurrence, type, jobs, fixedJob, false, context); }
+        return new Schedule<>(name, recurrence, type, jobs, fixedJob, false, context);
+    }
 
     public Schedule<E> withContext(RequestContext newContext) {
-        return new Schedule<>(name, recurrence, type, jobs, fixedJob, allowsBacklog, Objects.requireNonNull(newContext, "context"));
+        return new Schedule<>(
+                name, recurrence, type, jobs, fixedJob, allowsBacklog, Objects.requireNonNull(newContext, "context"));
     }
 }

@@ -84,7 +84,9 @@ final class ScheduleDriver<E extends Entity<E>> {
     private void send(Advance call, long failures) {
         Object unused = CompletableFuture.completedFuture(call)
                 .thenCompose(request -> host.entities()
-                        .entity(ScheduleEntity.class, schedule.name()).withContext(schedule.context()).ask(request))
+                        .entity(ScheduleEntity.class, schedule.name())
+                        .withContext(schedule.context())
+                        .ask(request))
                 .whenComplete((millis, failure) -> {
                     if (failure != null) {
                         retry(failure, failures);

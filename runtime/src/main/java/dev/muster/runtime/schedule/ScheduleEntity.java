@@ -1,6 +1,5 @@
 package dev.muster.runtime.schedule;
 
-import dev.muster.sharding.bridge.OutsideCalls;
 import dev.muster.runtime.schedule.Schedule.Job;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
@@ -13,6 +12,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.bridge.OutsideCalls;
 import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.delivery.Recurrence;
 import dev.muster.sharding.foundation.codec.Cbor;

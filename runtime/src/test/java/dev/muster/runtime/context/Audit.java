@@ -1,11 +1,11 @@
 package dev.muster.runtime.context;
 
-import java.util.Set;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -22,11 +22,13 @@ final class Audit extends Workflow<Audit, Audit.Plan> {
 
     record Approve() implements Request<Audit, Void> {}
 
-record WhoAmI() implements Request<Audit, String> {}
+    record WhoAmI() implements Request<Audit, String> {}
 
-    Audit() { this(Set.of()); }
+    Audit() {
+        this(Set.of());
+    }
 
-Audit(Set<String> revoked) {
+    Audit(Set<String> revoked) {
         forgetAfter(Duration.ofDays(1));
         checkRequests((request, context) -> {
             if (context.get("user").filter(user -> !revoked.contains(user)).isEmpty()) {
@@ -34,11 +36,13 @@ Audit(Set<String> revoked) {
             }
         });
         on(WhoAmI.class, query -> reply(Ledger.user()));
-step("ask", plan -> ask(Ledger.class, plan.ledger(), new Ledger.Note("step")))
+        step("ask", plan -> ask(Ledger.class, plan.ledger(), new Ledger.Note("step")))
                 .keep(Plan::with);
         step("pause", plan -> pause(Duration.ofHours(1)));
-        waitFor("approval", Approve.class).when(plan -> !plan.isChild()).keep((plan, signal) -> plan.with("approved by " + Ledger.user()));
-step("call", plan -> call(key -> CompletableFuture.completedFuture(Ledger.user())))
+        waitFor("approval", Approve.class)
+                .when(plan -> !plan.isChild())
+                .keep((plan, signal) -> plan.with("approved by " + Ledger.user()));
+        step("call", plan -> call(key -> CompletableFuture.completedFuture(Ledger.user())))
                 .keep(Plan::with);
         step("blocking", plan -> callBlocking(key -> Ledger.user())).keep(Plan::with);
         step("child", plan -> child(Audit.class, new Plan(plan.ledger(), true, plan.seen())))

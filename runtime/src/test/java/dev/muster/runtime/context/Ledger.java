@@ -40,7 +40,7 @@ final class Ledger extends EventSourcedEntity<Ledger, Ledger.State, Ledger.Noted
 
     record LeaveScopeOpen() implements Request<Ledger, Void> {}
 
-record Erase() implements Request<Ledger, Void> {}
+    record Erase() implements Request<Ledger, Void> {}
 
     Ledger() {
         super(new State("", List.of()));
@@ -71,8 +71,11 @@ record Erase() implements Request<Ledger, Void> {}
         on(Fail.class, fail -> {
             throw new IllegalStateException("as requested");
         });
-        on(LeaveScopeOpen.class, request -> { RequestContext.of("user", "eve").makeCurrent(); return done(); });
-on(Erase.class, erase -> forget().thenDone());
+        on(LeaveScopeOpen.class, request -> {
+            RequestContext.of("user", "eve").makeCurrent();
+            return done();
+        });
+        on(Erase.class, erase -> forget().thenDone());
         onReply(Note.class, (note, reply) -> note("reply").thenDone());
         onRejected(Note.class, (note, reason) -> note(reason).thenDone());
     }

@@ -1,17 +1,11 @@
 package dev.muster.runtime.context;
 
-import dev.muster.runtime.CronSchedule;
-import dev.muster.sharding.bridge.OutsideCalls;
-import dev.muster.sharding.testkit.simulation.CurrentSimulation;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.util.HashSet;
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Collected;
+import dev.muster.runtime.CronSchedule;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.consumer.ConsumerKit;
 import dev.muster.runtime.context.Ledger.Note;
@@ -27,11 +21,17 @@ import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Sent;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
+import dev.muster.sharding.bridge.OutsideCalls;
+import dev.muster.sharding.testkit.simulation.CurrentSimulation;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
@@ -109,7 +109,7 @@ class RequestContextTest {
                             .plan()
                             .seen())
                     .containsExactly("ann", "approved by bob", "ann", "ann", "ann", "ann", "ann");
-assertThat(audit.withContext(BOB).await(new Audit.WhoAmI())).isEqualTo("bob");
+            assertThat(audit.withContext(BOB).await(new Audit.WhoAmI())).isEqualTo("bob");
         });
     }
 
@@ -120,17 +120,22 @@ assertThat(audit.withContext(BOB).await(new Audit.WhoAmI())).isEqualTo("bob");
             audit.withContext(ANN).await(Workflow.start(new Audit.Plan("a", false, List.of())));
 
             assertThatThrownBy(() -> audit.await(Workflow.undo("forged"))).hasMessage("sign in first");
-            kit.await(OutsideCalls.askUnchecked(CurrentSimulation.entity(Audit.class, "w"), Workflow.undo("stuck"), null));
+            kit.await(OutsideCalls.askUnchecked(
+                    CurrentSimulation.entity(Audit.class, "w"), Workflow.undo("stuck"), null));
             kit.advance(Duration.ofMinutes(1));
 
-            assertThat(audit.withContext(ANN).await(Workflow.<Audit, Audit.Plan>status()).phase()).isEqualTo(WorkflowStatus.Phase.UNDONE);
+            assertThat(audit.withContext(ANN)
+                            .await(Workflow.<Audit, Audit.Plan>status())
+                            .phase())
+                    .isEqualTo(WorkflowStatus.Phase.UNDONE);
         }
     }
 
     @Test
     void a_permission_that_ends_cuts_off_watches_but_not_the_child_that_is_running() {
         Set<String> revoked = new HashSet<>();
-        Node.Builder application = Node.named("contexts").entity(Ledger.class, Ledger::new).entity(Audit.class, () -> new Audit(revoked));
+        Node.Builder application =
+                Node.named("contexts").entity(Ledger.class, Ledger::new).entity(Audit.class, () -> new Audit(revoked));
         try (ApplicationKit kit = ApplicationKit.of(application, 1)) {
             EntityRef<Audit> audit = kit.entity(Audit.class, "w").withContext(ANN);
             Audit.Plan plan = new Audit.Plan("a", false, List.of());
@@ -148,7 +153,10 @@ assertThat(audit.withContext(BOB).await(new Audit.WhoAmI())).isEqualTo("bob");
             assertThat(later.failure()).containsInstanceOf(RequestRejected.class);
             assertThatThrownBy(() -> audit.await(Workflow.run(plan))).isInstanceOf(RequestForgotten.class);
             kit.advance(Duration.ofHours(1));
-            assertThat(audit.withContext(BOB).await(Workflow.<Audit, Audit.Plan>status()).phase()).isEqualTo(WorkflowStatus.Phase.DONE);
+            assertThat(audit.withContext(BOB)
+                            .await(Workflow.<Audit, Audit.Plan>status())
+                            .phase())
+                    .isEqualTo(WorkflowStatus.Phase.DONE);
         }
     }
 
@@ -159,10 +167,15 @@ assertThat(audit.withContext(BOB).await(new Audit.WhoAmI())).isEqualTo("bob");
             Instant firstTried = kit.now();
             // A slow write makes the other requests queue behind it.
             ledger(kit, "a", ANN).tell(new Note("first"));
-            CompletionStage<Void> first = ledger(kit, "a", ANN.with("call", "1")).once("close", firstTried).ask(new Ledger.Erase());
+            CompletionStage<Void> first = ledger(kit, "a", ANN.with("call", "1"))
+                    .once("close", firstTried)
+                    .ask(new Ledger.Erase());
             CompletionStage<String> note = ledger(kit, "a", ANN).ask(new Note("kept"));
-            CompletionStage<Void> retry = ledger(kit, "a", ANN.with("call", "2")).once("close", firstTried).ask(new Ledger.Erase());
-            CompletionStage<Void> foreign = ledger(kit, "a", BOB).once("close", firstTried).ask(new Ledger.Erase());
+            CompletionStage<Void> retry = ledger(kit, "a", ANN.with("call", "2"))
+                    .once("close", firstTried)
+                    .ask(new Ledger.Erase());
+            CompletionStage<Void> foreign =
+                    ledger(kit, "a", BOB).once("close", firstTried).ask(new Ledger.Erase());
 
             kit.await(first);
             kit.await(note);
@@ -184,7 +197,12 @@ assertThat(audit.withContext(BOB).await(new Audit.WhoAmI())).isEqualTo("bob");
     @Test
     void schedules_and_erasure_handlers_can_send_a_context() {
         Node.Builder application = application()
-                .schedule(CronSchedule.of("audits", "0 */6 * * *", ZoneOffset.UTC, Audit.class, time -> "at-" + time.getHour(),
+                .schedule(CronSchedule.of(
+                                "audits",
+                                "0 */6 * * *",
+                                ZoneOffset.UTC,
+                                Audit.class,
+                                time -> "at-" + time.getHour(),
                                 time -> Workflow.start(new Audit.Plan("scheduled", true, List.of())))
                         .withoutBacklog()
                         .withContext(RequestContext.of("user", "cron")))

@@ -1,10 +1,9 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.core.behavior.OutboxTarget;
@@ -13,6 +12,7 @@ import dev.muster.sharding.foundation.codec.CodecRoundTrip;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
@@ -34,7 +34,9 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
      *
      * @throws UnserializableMessage if the request is not part of the entity's protocol or cannot be encoded
      */
-    public static <E extends Entity<E>> ForwardedMessage of(EntityRef<E> to, Request<E, ?> request, RequestContext context) { OutboxTarget receiver = (OutboxTarget) to;
+    public static <E extends Entity<E>> ForwardedMessage of(
+            EntityRef<E> to, Request<E, ?> request, RequestContext context) {
+        OutboxTarget receiver = (OutboxTarget) to;
         EncodedValue encoded = receiver.encodeRequest(request);
         // The forwarder may run on a node of another release, and passes the bytes on without converting them.
         receiver.requireReadable(WireNames.nameOf(Forwarder.class), encoded);
@@ -84,10 +86,13 @@ public record ForwardedMessage(String type, String id, String name, byte[] value
     private record PreEncodedRef(ForwardedMessage forwarded) implements EntityRef<Forwarder>, OutboxTarget {
         @Override
         public EntityName entityName() {
-            return new EntityName(forwarded.typeName(), forwarded.id()); }
+            return new EntityName(forwarded.typeName(), forwarded.id());
+        }
 
-@Override
-public RequestContext contextToSend() { return forwarded.context(); }
+        @Override
+        public RequestContext contextToSend() {
+            return forwarded.context();
+        }
 
         @Override
         public EncodedValue encodeRequest(Object ignored) {

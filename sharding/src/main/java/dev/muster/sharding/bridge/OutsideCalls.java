@@ -1,9 +1,9 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.observation.Tracer;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -55,7 +55,8 @@ public final class OutsideCalls {
     }
 
     /** Like {@link #ask}, for Muster's own supervision of a workflow. The entity's {@code checkRequests} does not run. */
-    public static <E extends Entity<E>, R> CompletionStage<R> askUnchecked(EntityRef<E> entity, Request<E, R> request, @Nullable Duration timeout) {
+    public static <E extends Entity<E>, R> CompletionStage<R> askUnchecked(
+            EntityRef<E> entity, Request<E, R> request, @Nullable Duration timeout) {
         return targetOf(entity.withContext(RequestContext.empty())).askUnchecked(request, timeout);
     }
 

@@ -1,9 +1,9 @@
 package dev.muster.sharding.spi;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Workflow;
 import java.time.Instant;
 

@@ -92,10 +92,10 @@ record ContentComparison<P>(P before, P after, P beforeAgain) {
             return entries;
         }
         Object converted = RecordValues.findConverted(value);
-if (converted != null) {
-return contentOf(converted);
-}
-List<@Nullable Object> parts = new ArrayList<>();
+        if (converted != null) {
+            return contentOf(converted);
+        }
+        List<@Nullable Object> parts = new ArrayList<>();
         if (value instanceof Collection<?> elements) {
             elements.forEach(element -> parts.add(contentOf(element)));
         } else if (value instanceof Map.Entry<?, ?> entry) {

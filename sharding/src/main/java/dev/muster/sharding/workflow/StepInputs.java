@@ -170,7 +170,9 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             return;
         }
         try {
-            context.signals().contextOf(signal).call(() -> transition.keep(main, context.signals().read(signal)));
+            context.signals()
+                    .contextOf(signal)
+                    .call(() -> transition.keep(main, context.signals().read(signal)));
         } catch (Throwable unreadable) { // Decoding runs user code. The compensation gets the plan without the signal.
             LOG.debug("Workflow {} failed to read the signal of step [{}]", context.name(), progress.step());
         }

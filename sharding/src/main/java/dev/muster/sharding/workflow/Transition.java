@@ -1,7 +1,7 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Persisted;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;

@@ -44,7 +44,8 @@ final class TransitionWriter<P> {
 
     Persisted<WorkflowState<P>> prepareWrite() {
         Persisted<WorkflowState<P>> write = context.host().prepareSave(after);
-        if (context.storedState().plan() == null && after.plan() != null
+        if (context.storedState().plan() == null
+                && after.plan() != null
                 && !RequestContext.current().isEmpty()) {
             context.behavior()
                     .sideEffects()

@@ -1,14 +1,14 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
+import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -53,7 +53,7 @@ final class WorkflowContext<P> {
             Supplier<@Nullable DeliveryTracker> tracker) {
         this.behavior = behavior;
         this.host = host;
-this.tracker = tracker;
+        this.tracker = tracker;
         this.definition = definition;
         this.name = new EntityName(protocol.name(), behavior.id());
         this.invoker = new StepInvoker(name, protocol);
@@ -108,7 +108,9 @@ this.tracker = tracker;
         DeliveryTracker current = tracker.get();
         DeliveryState stored = current == null ? null : current.state();
         inputContext = ofInput;
-        ownContext = storedState().plan() == null ? ofInput : stored == null ? RequestContext.empty() : stored.processContext();
+        ownContext = storedState().plan() == null
+                ? ofInput
+                : stored == null ? RequestContext.empty() : stored.processContext();
     }
 
     /** Returns the context of the request that is being handled, such as that of a signal's sender. */

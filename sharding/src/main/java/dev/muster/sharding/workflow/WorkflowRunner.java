@@ -1,9 +1,9 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowDetails;
@@ -154,7 +154,10 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         context().onInput(ofInput);
         RequestContext own = context().ownContext();
         boolean isSame = own.equals(ofInput);
-        return !isSame && (request == null || request.getNestHost() == Workflow.class || !definition.stepsWaitingFor(request).isEmpty())
+        return !isSame
+                        && (request == null
+                                || request.getNestHost() == Workflow.class
+                                || !definition.stepsWaitingFor(request).isEmpty())
                 ? own
                 : ofInput;
     }

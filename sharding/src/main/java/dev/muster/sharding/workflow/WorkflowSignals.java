@@ -1,8 +1,8 @@
 package dev.muster.sharding.workflow;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.Reminders;
@@ -112,9 +112,11 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker
     }
 
     /** Returns the context of the sender of a stored signal. */
-RequestContext contextOf(String name) { return findReminder(name).context(); }
+    RequestContext contextOf(String name) {
+        return findReminder(name).context();
+    }
 
-/**
+    /**
      * Returns whether an incoming signal is the stored one being delivered by its reminder, rather than a second signal
      * from a sender.
      */

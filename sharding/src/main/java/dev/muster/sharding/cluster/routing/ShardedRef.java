@@ -134,7 +134,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     public <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout) {
         requireValidTimeout(timeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass());
-        return ask(request, Purpose.CALL,
+        return ask(
+                request,
+                Purpose.CALL,
                 timeout,
                 0,
                 null,
@@ -163,7 +165,8 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     @Override
     public <R> CompletionStage<R> queryFromOutside(
             Request<E, R> query, @Nullable Duration timeout, Tracer.@Nullable Parent parent) {
-        return askWithoutKey(query, Purpose.QUERY, timeout, parent); }
+        return askWithoutKey(query, Purpose.QUERY, timeout, parent);
+    }
 
     @Override
     public <R> CompletionStage<R> askUnchecked(Request<E, R> request, @Nullable Duration timeout) {
@@ -175,7 +178,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         Duration askTimeout = timeout == null ? gateway.typeContext().settings().askTimeout() : timeout;
         requireValidTimeout(askTimeout);
         ObservedActivity activity = gateway.observer().startAsk(id, request.getClass(), parent);
-        return ask(request, purpose,
+        return ask(
+                request,
+                purpose,
                 askTimeout,
                 0,
                 null,
@@ -310,11 +315,12 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             return ask(request, Purpose.CALL, timeout, boundedMillis, key, trace, ofCall, null, send);
         }
         Consumer<RequestDelivery> sendReleased = send == null ? this::send : send;
-        CompletionStage<R> attempt = ask(request, Purpose.CALL, timeout, boundedMillis, key, trace, ofCall, null, delivery -> {
-            if (!held.tryHold(delivery)) {
-                sendReleased.accept(delivery);
-            }
-        });
+        CompletionStage<R> attempt =
+                ask(request, Purpose.CALL, timeout, boundedMillis, key, trace, ofCall, null, delivery -> {
+                    if (!held.tryHold(delivery)) {
+                        sendReleased.accept(delivery);
+                    }
+                });
         if (attempt instanceof PendingAsk<?> pending) {
             pending.setBeforeWaitAction(() -> sender.sendNowIfDeferred(held));
         }

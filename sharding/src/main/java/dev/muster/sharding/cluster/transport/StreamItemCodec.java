@@ -203,7 +203,8 @@ public final class StreamItemCodec {
             writeTrace(delivery, out);
         } else {
             out.writeString(delivery.trace()).writeVarint(remainingMillis);
-            if (delivery.key() == null && delivery.purpose() != Purpose.CALL) { out.writeVarint(delivery.purpose().ordinal());
+            if (delivery.key() == null && delivery.purpose() != Purpose.CALL) {
+                out.writeVarint(delivery.purpose().ordinal());
             }
             if (delivery.key() instanceof IdempotencyKey key) {
                 RequestFingerprint fingerprint = key.fingerprint();

@@ -1,6 +1,5 @@
 package dev.muster.sharding.core.behavior;
 
-import dev.muster.sharding.Workflow;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
@@ -11,6 +10,7 @@ import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Timers;
 import dev.muster.sharding.Topic;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;

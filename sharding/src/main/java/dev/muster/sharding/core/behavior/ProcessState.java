@@ -5,7 +5,7 @@ import dev.muster.sharding.foundation.codec.ProcessType;
 /** The facts about the state of a {@linkplain ProcessType process} that storage and the wake-up schedule use. */
 public interface ProcessState {
     /** Returns whether an entity has started this process as its child. */
-boolean isChildOf(String type, String id);
+    boolean isChildOf(String type, String id);
 
     boolean isFinished();
 

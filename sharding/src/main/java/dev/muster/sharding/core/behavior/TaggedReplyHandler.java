@@ -1,7 +1,7 @@
 package dev.muster.sharding.core.behavior;
 
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.TypeProtocol;

@@ -1,11 +1,10 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.sharding.RequestContext;
-import java.util.function.Predicate;
 import static dev.muster.sharding.foundation.observation.EntityStep.Result.SUCCESS;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.Reminders;
@@ -29,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 

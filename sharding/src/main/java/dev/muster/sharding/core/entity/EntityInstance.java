@@ -8,7 +8,6 @@ import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.FeatureSource;
 import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.behavior.ProcessState;
-import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.storage.EntityStorage;
@@ -106,8 +105,6 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     public void clearDeliveryState() {
         tracker = null;
     }
-
-    
 
     /** Runs the entity's check of a request. Returns null if the request passes, and otherwise its rejection or failure. */
     public @Nullable BehaviorOutput checkRequest(Object request, RequestContext context) {

@@ -223,7 +223,8 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
     public final RecentOutcomes.Entry shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
-        RecentOutcomes.Entry outcome = shard.recentOutcomes().add(delivery, requestType, reply, checkOfCopies(delivery.context()));
+        RecentOutcomes.Entry outcome =
+                shard.recentOutcomes().add(delivery, requestType, reply, checkOfCopies(delivery.context()));
         tell(outcome);
         InputQueue queue = queueIfPresent();
         if (queue != null) {
@@ -233,7 +234,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     }
 
     /** Returns which copies of a request with this context may see the outcome that it has just got. */
-abstract Predicate<RequestDelivery> checkOfCopies(RequestContext context);
+    abstract Predicate<RequestDelivery> checkOfCopies(RequestContext context);
 
     /** Runs code with a request context. Outside such a call, the entity's thread has none. Thread safe. */
     public final <T extends @Nullable Object> T runInContext(RequestContext context, Supplier<T> code) {

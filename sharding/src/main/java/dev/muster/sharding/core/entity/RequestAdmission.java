@@ -1,10 +1,10 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
+import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
@@ -90,7 +90,8 @@ public final class RequestAdmission {
         if (delivery.key() instanceof WatchKey key) {
             instance.submit(new Poll(delivery, key, request));
         } else if (delivery.isFromCaller()) { // The check comes first, so that a refused caller gets no stored reply.
-            if ((delivery.purpose() == RequestDelivery.Purpose.SUPERVISION || passesCheck(delivery, request, instance)) && (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason))) {
+            if ((delivery.purpose() == RequestDelivery.Purpose.SUPERVISION || passesCheck(delivery, request, instance))
+                    && (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason))) {
                 newTurn(delivery, request, instance).handle(request);
             }
         } else if (admitKeyed(delivery, request, instance, overloadReason)
@@ -130,7 +131,8 @@ public final class RequestAdmission {
                                     + rejection.reason());
         } else if (refusal instanceof BehaviorOutput.Reject rejection) {
             if (delivery.replyTo().isOneWay()) {
-                rejector.logDroppedTell(delivery.label() + " has refused " + WireNames.displayName(request.getClass()) + " in checkRequests(...)");
+                rejector.logDroppedTell(delivery.label() + " has refused " + WireNames.displayName(request.getClass())
+                        + " in checkRequests(...)");
             }
             newTurn(delivery, request, instance).reject(request, rejection);
         }
@@ -162,13 +164,17 @@ public final class RequestAdmission {
                 && (instance.getOrCreateTracker().isDeferredMessage(key)
                         || (typeContext.protocol().process() != null
                                 && instance.behavior().state() instanceof ProcessState process
-                                && process.isChildOf(key.origin().sender().type(), key.origin().sender().id())));
+                                && process.isChildOf(
+                                        key.origin().sender().type(),
+                                        key.origin().sender().id())));
     }
 
     /** Returns whether an instance that has handled a request would let a copy with another context see the outcome. */
     boolean acceptsCopy(RequestDelivery copy, EntityInstance instance) {
         try {
-            Object request = copy.request() instanceof EncodedValue encoded ? typeContext.protocol().decodeRequest(encoded) : copy.request();
+            Object request = copy.request() instanceof EncodedValue encoded
+                    ? typeContext.protocol().decodeRequest(encoded)
+                    : copy.request();
             return instance.checkRequest(request, copy.context()) == null;
         } catch (Throwable undecodable) { // A request's constructor and an upcast are user code.
             return false;

@@ -1,7 +1,5 @@
 package dev.muster.sharding.core.keyed;
 
-import java.util.function.Predicate;
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -13,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +45,7 @@ public final class RecentOutcomes {
         private final EncodedReply reply;
 
         /** Whether the entity's check of requests lets a copy have the reply. */
-private final Predicate<RequestDelivery> mayRead;
+        private final Predicate<RequestDelivery> mayRead;
 
         private volatile boolean hasReachedSender;
         private boolean isQueuePassed;
@@ -56,7 +55,8 @@ private final Predicate<RequestDelivery> mayRead;
         /** The latest copy that has arrived after the outcome, until its turn comes. */
         private final AtomicReference<@Nullable RequestDelivery> queuedCopy = new AtomicReference<>();
 
-        private Entry(KeyedRequests.Original original, EncodedReply reply, Predicate<RequestDelivery> mayRead) { this.mayRead = mayRead;
+        private Entry(KeyedRequests.Original original, EncodedReply reply, Predicate<RequestDelivery> mayRead) {
+            this.mayRead = mayRead;
             this.original = original;
             this.reply = reply;
         }
@@ -80,9 +80,9 @@ private final Predicate<RequestDelivery> mayRead;
     }
 
     /** Records the outcome that a request is about to get. The activation must put the result into its mailbox. */
-    public Entry add(RequestDelivery delivery, Class<?> requestType, EncodedReply reply, Predicate<RequestDelivery> mayRead) {
-        Entry entry = new Entry(
-                KeyedRequests.Original.of(delivery, requestType), reply, mayRead);
+    public Entry add(
+            RequestDelivery delivery, Class<?> requestType, EncodedReply reply, Predicate<RequestDelivery> mayRead) {
+        Entry entry = new Entry(KeyedRequests.Original.of(delivery, requestType), reply, mayRead);
         entry.hasReachedSender = isAwaited(delivery);
         entries.put(entry.original.id(), entry);
         return entry;
@@ -112,8 +112,7 @@ private final Predicate<RequestDelivery> mayRead;
         if (entry == null) {
             return false;
         }
-        boolean isCopy = table.getsOutcomeOf(entry.original, entry.isQueuePassed, delivery)
-                ;
+        boolean isCopy = table.getsOutcomeOf(entry.original, entry.isQueuePassed, delivery);
         if (isCopy) {
             entry.isResent = true; // Before the next line, so that the removal timer sees at least one of the two.
         }
@@ -122,7 +121,10 @@ private final Predicate<RequestDelivery> mayRead;
             return false;
         }
         if (!entry.mayRead.test(delivery)) {
-            delivery.replyTo().fail(ReplyStatus.FORGOTTEN, delivery.label() + " has refused this request, but an earlier attempt at it may have run");
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.FORGOTTEN,
+                            delivery.label() + " has refused this request, but an earlier attempt at it may have run");
             return true;
         }
         entry.hasReachedSender |= isAwaited(delivery);

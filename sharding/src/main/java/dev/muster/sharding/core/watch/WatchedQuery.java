@@ -112,11 +112,11 @@ final class WatchedQuery {
             return EncodedReply.success(encoded);
         }
         return toFailure(output, mailbox);
-}
+    }
 
-/** Encodes a rejection or a failure. */
-static EncodedReply toFailure(BehaviorOutput output, EntityMailbox mailbox) {
-if (output instanceof BehaviorOutput.Fail fail) {
+    /** Encodes a rejection or a failure. */
+    static EncodedReply toFailure(BehaviorOutput output, EntityMailbox mailbox) {
+        if (output instanceof BehaviorOutput.Fail fail) {
             return EncodedReply.failure(
                     ReplyStatus.ENTITY_FAILED,
                     mailbox.label() + " failed: " + RequestRejector.describeFailure(fail.cause()));

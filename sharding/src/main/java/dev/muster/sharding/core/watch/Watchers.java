@@ -317,9 +317,8 @@ public final class Watchers implements EntityFeature {
             return behavior.rejectQuery(request, "has no reply to it");
         }
         BehaviorOutput refusal = instance.checkRequest(request, context);
-        BehaviorOutput output = refusal == null
-                ? mailbox.runInContext(context, () -> behavior.evaluateQuery(request))
-                : refusal;
+        BehaviorOutput output =
+                refusal == null ? mailbox.runInContext(context, () -> behavior.evaluateQuery(request)) : refusal;
         if (!(output instanceof BehaviorOutput.Reply)) {
             new Turn(instance, null).discardEffects();
         }

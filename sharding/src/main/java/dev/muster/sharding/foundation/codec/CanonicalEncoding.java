@@ -1,10 +1,10 @@
 package dev.muster.sharding.foundation.codec;
 
-import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import dev.muster.sharding.foundation.codec.Component.Presence;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import java.io.ByteArrayOutputStream;
@@ -84,16 +84,18 @@ public final class CanonicalEncoding {
     /** Walks a value and its ordinary encoding side by side. */
     private static JsonNode normalize(@Nullable Object value, JsonNode encoded) {
         Converter converter = value == null ? null : Converters.findForValue(value);
-if (value != null && converter != null) {
-Object supported = converter.toCanonical(value);
-return supported instanceof String text && encoded.isTextual() ? TextNode.valueOf(text) : normalize(supported, encoded);
-} else if (value instanceof Optional<?> optional) {
-return normalize(optional.orElse(null), encoded);
-} else if (value == null || !encoded.isContainerNode()) {
-return encoded;
-} else if (value instanceof Map<?, ?> map && encoded.isArray()) {
-return normalizeElements(MapEntries.listOf(map), true, encoded);
-} else if (value instanceof Map<?, ?> map) {
+        if (value != null && converter != null) {
+            Object supported = converter.toCanonical(value);
+            return supported instanceof String text && encoded.isTextual()
+                    ? TextNode.valueOf(text)
+                    : normalize(supported, encoded);
+        } else if (value instanceof Optional<?> optional) {
+            return normalize(optional.orElse(null), encoded);
+        } else if (value == null || !encoded.isContainerNode()) {
+            return encoded;
+        } else if (value instanceof Map<?, ?> map && encoded.isArray()) {
+            return normalizeElements(MapEntries.listOf(map), true, encoded);
+        } else if (value instanceof Map<?, ?> map) {
             SortedMap<String, JsonNode> entries = new TreeMap<>();
             Iterator<?> values = map.values().iterator();
             encoded.properties()
@@ -151,10 +153,7 @@ return normalizeElements(MapEntries.listOf(map), true, encoded);
         Component component = Component.listOf(type).get(index);
         if (type.isRecord() || !RecordLikeClass.of(type).hasDefault(index)) {
             return component.presence() != Presence.REQUIRED
-                    && (encoded.isNull()
-                            || Objects.equals(
-                                    value,
-                                    KotlinClass.defaultValueOf(component.type())));
+                    && (encoded.isNull() || Objects.equals(value, KotlinClass.defaultValueOf(component.type())));
         }
         return RecordLikeClass.of(type).isDefault(record, index);
     }

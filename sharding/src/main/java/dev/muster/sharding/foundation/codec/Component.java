@@ -1,20 +1,19 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.Objects;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.foundation.codec.KotlinMetadata.Kind;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
-import java.lang.reflect.Type;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,22 +71,24 @@ record Component(Class<?> owner, String name, Member reader, String explicitName
     }
 
     Class<?> type() {
-return reader instanceof Method getter ? getter.getReturnType() : ((Field) reader).getType();
-}
+        return reader instanceof Method getter ? getter.getReturnType() : ((Field) reader).getType();
+    }
 
-/** Returns null if the value is read from a field. */
-@Nullable Method accessor() {
-return reader instanceof Method getter ? getter : null;
-}
+    /** Returns null if the value is read from a field. */
+    @Nullable
+    Method accessor() {
+        return reader instanceof Method getter ? getter : null;
+    }
 
     String ownerName() {
         return WireNames.displayName(owner);
     }
 
     /** Returns the component's type, with the type arguments of {@code ownerType} filled in. */
-JavaType resolveType(JavaType ownerType) {
-Type generic = reader instanceof Method getter ? getter.getGenericReturnType() : ((Field) reader).getGenericType();
-JavaType declaring = Objects.requireNonNullElse(ownerType.findSuperType(reader.getDeclaringClass()), ownerType);
+    JavaType resolveType(JavaType ownerType) {
+        Type generic =
+                reader instanceof Method getter ? getter.getGenericReturnType() : ((Field) reader).getGenericType();
+        JavaType declaring = Objects.requireNonNullElse(ownerType.findSuperType(reader.getDeclaringClass()), ownerType);
         // Unlike the shared factory, this one caches generic types, which matters when a snapshot is compared.
         return Mappers.of(ownerType).wire().getTypeFactory().resolveMemberType(generic, declaring.getBindings());
     }
@@ -101,9 +102,7 @@ JavaType declaring = Objects.requireNonNullElse(ownerType.findSuperType(reader.g
         try {
             return reader instanceof Method getter ? getter.invoke(instance) : ((Field) reader).get(instance);
         } catch (ReflectiveOperationException failure) {
-            throw new IllegalStateException(
-                    "component " + name() + " of " + ownerName() + " cannot be read",
-                    failure);
+            throw new IllegalStateException("component " + name() + " of " + ownerName() + " cannot be read", failure);
         }
     }
 
@@ -137,7 +136,8 @@ JavaType declaring = Objects.requireNonNullElse(ownerType.findSuperType(reader.g
             try {
                 accessor.setAccessible(true);
                 components.add(new Component(
-                        type, component.getName(),
+                        type,
+                        component.getName(),
                         accessor,
                         wire == null ? findExplicitName(type, types, index) : wire.value(), // @JvmRecord
                         Presence.LENIENT));

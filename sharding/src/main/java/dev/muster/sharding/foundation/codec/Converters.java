@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+
 /** Finds the {@link Converter} of a class. Thread safe. */
 final class Converters {
     private static final String PROTOBUF_MESSAGE = "com.google.protobuf.MessageLite";
@@ -62,7 +63,8 @@ final class Converters {
         }
         if (declared.size() > 1) {
             throw new IllegalArgumentException(type.getName() + " has two conversions, those of "
-                    + declared.get(0).type().getName() + " and " + declared.get(1).type().getName()
+                    + declared.get(0).type().getName() + " and "
+                    + declared.get(1).type().getName()
                     + "; remove one of them");
         } else if (declared.size() == 1) {
             return new DeclaredConverter<>(declared.get(0), type);

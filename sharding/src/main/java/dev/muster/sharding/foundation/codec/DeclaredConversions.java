@@ -10,11 +10,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import java.util.ServiceConfigurationError;
 
 /** The validated declarations of the {@link ConversionProvider}s that one class loader finds. Immutable. */
 final class DeclaredConversions {
@@ -61,7 +61,8 @@ final class DeclaredConversions {
                 byProvider.put(current, List.copyOf(provider.conversions()));
             }
         } catch (ServiceConfigurationError unusable) {
-            throw new IllegalArgumentException("Failed to load a ConversionProvider: " + unusable.getMessage(), unusable);
+            throw new IllegalArgumentException(
+                    "Failed to load a ConversionProvider: " + unusable.getMessage(), unusable);
         } catch (Throwable thrown) { // user code
             throw new IllegalArgumentException("Failed to get the conversions of " + current + ": " + thrown, thrown);
         }
@@ -88,7 +89,8 @@ final class DeclaredConversions {
                     + " type parameters, was " + supported.getName() + "; convert it to a record that has them");
         } else if (OptionalModule.isOptional(supported) || supported == Void.class || supported == void.class) {
             return Optional.of("could not be told from null; convert it to a record");
-        } else if (CONTAINERS.stream().anyMatch(kind -> kind.isAssignableFrom(type) && !kind.isAssignableFrom(supported))) {
+        } else if (CONTAINERS.stream()
+                .anyMatch(kind -> kind.isAssignableFrom(type) && !kind.isAssignableFrom(supported))) {
             return Optional.of("must convert a collection to a collection, and a map to a map");
         } else if (isCircular(mapped)) {
             return Optional.of("leads back to a converted class; convert it to a supported type");

@@ -7,6 +7,7 @@ import java.lang.invoke.MethodType;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+
 /**
  * Runs the functions of an application's conversion, which may throw anything, return null or lose data.
  *
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 record DeclaredConverter<T, S>(Conversion.Mapped<T, S> declaration, Class<?> actualType) implements Converter {
     @Override
     public JavaType supportedType(JavaType declared) {
-        Class<?> supported = MethodType.methodType(declaration.supportedType()).wrap().returnType();
+        Class<?> supported =
+                MethodType.methodType(declaration.supportedType()).wrap().returnType();
         JavaType[] arguments = declared.findTypeParameters(declaration.type());
         return arguments.length == 0
                 ? WireCodec.typeFactory().constructType(supported)
@@ -31,8 +33,9 @@ record DeclaredConverter<T, S>(Conversion.Mapped<T, S> declaration, Class<?> act
     public Object fromSupported(Object supported) {
         T value = convertBack(supported);
         if (!actualType.isInstance(value)) {
-            throw new UnserializableMessage(label() + " returned a " + value.getClass().getName() + " for a "
-                    + actualType.getName() + "; declare the component as " + declaration.type().getSimpleName());
+            throw new UnserializableMessage(
+                    label() + " returned a " + value.getClass().getName() + " for a " + actualType.getName()
+                            + "; declare the component as " + declaration.type().getSimpleName());
         }
         return value;
     }
@@ -42,9 +45,11 @@ record DeclaredConverter<T, S>(Conversion.Mapped<T, S> declaration, Class<?> act
     public Object toSupportedWhole(Object value) {
         Object supported = toSupported(value);
         if (!isSame(value, convertBack(supported))) {
-            throw new UnserializableMessage(label() + " loses data: a " + value.getClass().getName()
-                    + " differs after it is converted to " + declaration.supportedType().getSimpleName()
-                    + " and back. Convert all of its state, or declare what matters with withEquality(...)");
+            throw new UnserializableMessage(
+                    label() + " loses data: a " + value.getClass().getName()
+                            + " differs after it is converted to "
+                            + declaration.supportedType().getSimpleName()
+                            + " and back. Convert all of its state, or declare what matters with withEquality(...)");
         }
         return supported;
     }
@@ -53,7 +58,8 @@ record DeclaredConverter<T, S>(Conversion.Mapped<T, S> declaration, Class<?> act
         BiPredicate<T, T> equality = declaration.equality();
         return call(() -> equality == null
                 ? FieldComparison.isSame(first, second)
-                : equality.test(declaration.type().cast(first), declaration.type().cast(second)));
+                : equality.test(
+                        declaration.type().cast(first), declaration.type().cast(second)));
     }
 
     @SuppressWarnings("unchecked") // The value was decoded as the supported type, or converted to it.

@@ -15,7 +15,8 @@ public final class DecodeFailures {
             return failure.toString();
         } else if (cause instanceof ValueInstantiationException rejected) {
             Class<?> type = rejected.getType().getRawClass();
-return (Component.isRecordLike(type) ? "the constructor of " : "the conversion of ") + WireNames.displayName(type) + " threw " + rejected.getCause();
+            return (Component.isRecordLike(type) ? "the constructor of " : "the conversion of ")
+                    + WireNames.displayName(type) + " threw " + rejected.getCause();
         } else if (cause instanceof JsonProcessingException) {
             Throwable origin = cause.getCause() == null ? cause : cause.getCause();
             return "a value does not fit its declared type ("

@@ -15,7 +15,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +69,12 @@ final class KotlinClass implements RecordLikeClass {
         List<Component> all = new ArrayList<>();
         for (int index = 0; index < types.length; index++) {
             String explicitName = Component.findExplicitName(type, types, index);
-            all.add(new Component(type, fields.get(index).getName(), fields.get(index), explicitName, presenceOf(parameters.get(index), types[index])));
+            all.add(new Component(
+                    type,
+                    fields.get(index).getName(),
+                    fields.get(index),
+                    explicitName,
+                    presenceOf(parameters.get(index), types[index])));
         }
         this.components = List.copyOf(all);
         requireNoOtherState(isObject);
@@ -94,7 +98,7 @@ final class KotlinClass implements RecordLikeClass {
 
     static boolean isDataClassOrObject(Class<?> type) {
         Kind kind = KotlinMetadata.of(type).kind();
-return !type.isRecord() && (kind == Kind.DATA_CLASS || kind == Kind.OBJECT);
+        return !type.isRecord() && (kind == Kind.DATA_CLASS || kind == Kind.OBJECT);
     }
 
     /** Whether a class is {@code kotlin.Unit}, which is encoded like {@code Void}. */
@@ -103,17 +107,17 @@ return !type.isRecord() && (kind == Kind.DATA_CLASS || kind == Kind.OBJECT);
     }
 
     @Override
-public List<Component> components() {
+    public List<Component> components() {
         return components;
     }
 
     @Override
-public boolean hasDefault(int index) {
+    public boolean hasDefault(int index) {
         return parameters.get(index).hasDefault();
     }
 
     @Override
-public Object create(@Nullable Object[] arguments, BitSet omitted) throws ReflectiveOperationException {
+    public Object create(@Nullable Object[] arguments, BitSet omitted) throws ReflectiveOperationException {
         if (instance != null) {
             return instance.get(null);
         }
@@ -135,8 +139,6 @@ public Object create(@Nullable Object[] arguments, BitSet omitted) throws Reflec
         }
         return constructor.newInstance(all);
     }
-
-    
 
     /** The value of an uninitialized field of a type: null, 0 or false. */
     static @Nullable Object defaultValueOf(Class<?> type) {

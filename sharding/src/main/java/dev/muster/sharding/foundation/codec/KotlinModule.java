@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.Deserializers;
@@ -47,7 +46,6 @@ final class KotlinModule extends SimpleModule {
                 return KotlinClass.isUnit(raw) ? new UnitDeserializer(raw) : null;
             }
         });
-        
     }
 
     private static final class UnitSerializer extends JsonSerializer<Object> {
@@ -79,6 +77,4 @@ final class KotlinModule extends SimpleModule {
             return unit;
         }
     }
-
-    
 }

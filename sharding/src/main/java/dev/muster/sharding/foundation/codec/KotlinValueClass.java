@@ -57,17 +57,17 @@ record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) impleme
     }
 
     @Override
-public void requireUsable(String location) {
-requireSupported(valueField.getDeclaringClass(), location);
-}
+    public void requireUsable(String location) {
+        requireSupported(valueField.getDeclaringClass(), location);
+    }
 
-@Override
-public JavaType supportedType(JavaType owner) {
+    @Override
+    public JavaType supportedType(JavaType owner) {
         return WireCodec.typeFactory().resolveMemberType(valueField.getGenericType(), owner.getBindings());
     }
 
     @Override
-public Object toSupported(Object boxed) {
+    public Object toSupported(Object boxed) {
         try {
             return valueField.get(boxed);
         } catch (IllegalAccessException impossible) {
@@ -76,7 +76,7 @@ public Object toSupported(Object boxed) {
     }
 
     @Override
-public Object fromSupported(Object value) {
+    public Object fromSupported(Object value) {
         try {
             return boxConstructor.newInstance(value);
         } catch (ReflectiveOperationException impossible) {

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+
 /**
  * Encodes a map whose keys have no text form, such as records, as a list of entries. Its protocol line describes a set
  * of records, so the rules for releases apply to the components of the keys as well.

@@ -28,28 +28,29 @@ final class Mappers {
     private final Map<SimpleModule, ObjectMapper> variants = new ConcurrentHashMap<>();
 
     private final @Nullable ClassLoader loader;
-/** Loaded without a lock, because providers are user code that may initialize other classes. */
-private volatile @Nullable DeclaredConversions declarations;
+    /** Loaded without a lock, because providers are user code that may initialize other classes. */
+    private volatile @Nullable DeclaredConversions declarations;
 
-private Mappers(@Nullable ClassLoader loader) {
-this.loader = loader;
-}
+    private Mappers(@Nullable ClassLoader loader) {
+        this.loader = loader;
+    }
 
-/**
- * Returns the declarations that apply to a class: those that its own loader finds, or Muster's loader if that sees
- * the class. The result depends on nothing but the class, so every codec treats the class alike.
- *
- * @throws IllegalArgumentException if the declarations are invalid
- */
-static DeclaredConversions declarationsFor(Class<?> type) {
-Mappers mappers = BY_CLASS.get(isSameOrAncestor(type.getClassLoader(), Mappers.class.getClassLoader()) ? Mappers.class : type);
-DeclaredConversions known = mappers.declarations;
-if (known == null) {
-known = DeclaredConversions.load(mappers.loader);
-mappers.declarations = known;
-}
-return known;
-}
+    /**
+     * Returns the declarations that apply to a class: those that its own loader finds, or Muster's loader if that sees
+     * the class. The result depends on nothing but the class, so every codec treats the class alike.
+     *
+     * @throws IllegalArgumentException if the declarations are invalid
+     */
+    static DeclaredConversions declarationsFor(Class<?> type) {
+        Mappers mappers = BY_CLASS.get(
+                isSameOrAncestor(type.getClassLoader(), Mappers.class.getClassLoader()) ? Mappers.class : type);
+        DeclaredConversions known = mappers.declarations;
+        if (known == null) {
+            known = DeclaredConversions.load(mappers.loader);
+            mappers.declarations = known;
+        }
+        return known;
+    }
 
     /** Returns the mappers of the innermost loader among those of a type and its type arguments. */
     static Mappers of(JavaType type) {

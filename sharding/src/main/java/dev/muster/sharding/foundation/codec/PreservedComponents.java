@@ -1,6 +1,5 @@
 package dev.muster.sharding.foundation.codec;
 
-import java.util.function.Function;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -151,7 +151,8 @@ final class PreservedComponents {
         successors.values().forEach(parts -> parts.forEach(part -> gained.add(new Placed(part, null))));
     }
 
-    private static Map<String, Deque<StoredPart>> groupBy(Function<StoredPart, String> key, Iterable<StoredPart> parts) {
+    private static Map<String, Deque<StoredPart>> groupBy(
+            Function<StoredPart, String> key, Iterable<StoredPart> parts) {
         Map<String, Deque<StoredPart>> groups = new LinkedHashMap<>();
         parts.forEach(part -> groups.computeIfAbsent(key.apply(part), first -> new ArrayDeque<>())
                 .add(part));

@@ -171,7 +171,9 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                                 + WireNames.displayName(type.getRawClass())
                                 + "; give it a default, or make it nullable");
             }
-            boolean isNullValid = component.presence() == Presence.NULLABLE || OptionalModule.isOptional(declared) || (constructor == null && BeanClass.isBean(type.getRawClass()));
+            boolean isNullValid = component.presence() == Presence.NULLABLE
+                    || OptionalModule.isOptional(declared)
+                    || (constructor == null && BeanClass.isBean(type.getRawClass()));
             if (constructor == null
                     && !(isStored[index] && isNullValid)
                     && RecordLikeClass.of(type.getRawClass()).hasDefault(index)) {

@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+
 /**
  * A class that is encoded like a record without being one: a Kotlin data class or object, or a bean. Unlike those of a
  * record, its components can have defaults. Thread safe.

@@ -57,18 +57,18 @@ final class ShapeBuilder {
         Class<?> raw = MethodType.methodType(type.getRawClass()).wrap().returnType();
         Scalar scalar = KotlinClass.isUnit(raw) ? Scalar.VOID : SCALARS.get(raw);
         JavaType wrapped = SchemaDescriber.wrappedType(type);
-Converter converter = Converters.find(type);
+        Converter converter = Converters.find(type);
         if (scalar != null) {
             return scalar;
         } else if (TextValueCodecs.supportedTypes().contains(raw)) {
             return new ValueShape.Text(raw, TextValueCodecs.parserOf(raw));
         } else if (converter instanceof JsonNodeConverter) {
-return Scalar.JSON;
-} else if (converter instanceof MapEntries entries) {
-return new ValueShape.Sequence(buildNonNull(entries.entryType(), declared), true);
-} else if (converter != null && !(converter instanceof KotlinValueClass)) {
-return buildNonNull(converter.supportedType(type), declared);
-} else if (wrapped != null) {
+            return Scalar.JSON;
+        } else if (converter instanceof MapEntries entries) {
+            return new ValueShape.Sequence(buildNonNull(entries.entryType(), declared), true);
+        } else if (converter != null && !(converter instanceof KotlinValueClass)) {
+            return buildNonNull(converter.supportedType(type), declared);
+        } else if (wrapped != null) {
             ValueShape content = build(wrapped, declared.content());
             return OptionalModule.isOptional(raw) ? orNull(content) : content;
         } else if (raw.isEnum()) {
@@ -103,9 +103,11 @@ return buildNonNull(converter.supportedType(type), declared);
             JavaType componentType = component.resolveType(type);
             ValueShape.Property property;
             if (BeanClass.isBean(raw)) {
-ValueShape shape = build(componentType, Nullability.NONE);
-property = new ValueShape.Property(componentType.isPrimitive() ? shape : orNull(shape), BeanClass.of(raw).hasDefault(properties.size()));
-} else if (accessor == null) {
+                ValueShape shape = build(componentType, Nullability.NONE);
+                property = new ValueShape.Property(
+                        componentType.isPrimitive() ? shape : orNull(shape),
+                        BeanClass.of(raw).hasDefault(properties.size()));
+            } else if (accessor == null) {
                 KotlinMetadata.Parameter parameter =
                         KotlinMetadata.of(raw).parameters().get(properties.size());
                 property = new ValueShape.Property(

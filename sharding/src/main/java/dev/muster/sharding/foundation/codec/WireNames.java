@@ -40,7 +40,8 @@ public final class WireNames {
     static boolean isSealedHierarchy(Class<?> type) {
         return (type.isSealed() || KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.SEALED)
                 && !type.isEnum()
-                && !type.getName().startsWith("java.") && Converters.find(type) == null;
+                && !type.getName().startsWith("java.")
+                && Converters.find(type) == null;
     }
 
     /** Returns the wire name of a class: the value of its {@link Wire} annotation, or else its simple name. */
@@ -90,9 +91,9 @@ public final class WireNames {
     static int versionOf(Class<?> type) {
         Wire wire = type.getAnnotation(Wire.class);
         if (wire == null && Converters.find(type) instanceof DeclaredConverter<?, ?> converter) {
-return versionOf(converter.declaration().supportedType());
-}
-int version = wire == null ? 1 : wire.version();
+            return versionOf(converter.declaration().supportedType());
+        }
+        int version = wire == null ? 1 : wire.version();
         if (version < 1) {
             throw new IllegalArgumentException(
                     "the version of " + displayName(type) + " must be 1 or higher, was " + version);

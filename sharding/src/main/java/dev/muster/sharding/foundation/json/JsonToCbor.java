@@ -1,8 +1,6 @@
 package dev.muster.sharding.foundation.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import java.io.StringWriter;
-import java.math.BigDecimal;
 import com.fasterxml.jackson.core.JsonGenerator;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.foundation.codec.Cbor;
@@ -12,6 +10,8 @@ import dev.muster.sharding.foundation.schema.ValueShape.Scalar;
 import dev.muster.sharding.foundation.schema.ValueShape.Union;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.StringWriter;
+import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
 import java.util.Base64;
@@ -40,7 +40,7 @@ final class JsonToCbor {
 
     private static final JsonFactory JSON = new JsonFactory();
 
-private final JsonGenerator out;
+    private final JsonGenerator out;
 
     /** False for a reply, which may come from another release, and in which Java allows any reference to be null. */
     private final boolean isStrict;
@@ -114,47 +114,48 @@ private final JsonGenerator out;
             case DOUBLE -> out.writeNumber(JsonNumbers.toFloatingPoint(scalar, value, !isStrict, path));
             case BYTES -> out.writeBinary(decodeBase64(requireText(scalar, value, path), path));
             case JSON -> out.writeString(toJsonText(value, path));
-case CHARACTER, STRING, UUID -> out.writeString(requireText(scalar, value, path));
+            case CHARACTER, STRING, UUID -> out.writeString(requireText(scalar, value, path));
         }
     }
 
     private String toJsonText(@Nullable Object value, JsonPath path) throws IOException {
-StringWriter text = new StringWriter();
-try (JsonGenerator json = JSON.createGenerator(text)) {
-copyJson(value, path, json);
-}
-return text.toString();
-}
+        StringWriter text = new StringWriter();
+        try (JsonGenerator json = JSON.createGenerator(text)) {
+            copyJson(value, path, json);
+        }
+        return text.toString();
+    }
 
-private void copyJson(@Nullable Object value, JsonPath path, JsonGenerator json) throws IOException {
-if (value == null) {
-json.writeNull();
-} else if (value instanceof Boolean flag) {
-json.writeBoolean(flag);
-} else if (value instanceof String) {
-json.writeString(requireText(Scalar.STRING, value, path));
-} else if (value instanceof JsonTree.NumberText number) {
-BigDecimal unused = JsonNumbers.toBigDecimal(number, isStrict, path); // applies the limits
-json.writeNumber(number.text());
-} else if (value instanceof Collection<?> elements) {
-json.writeStartArray();
-int index = 0;
-for (Object element : elements) {
-copyJson(element, path.element(index++), json);
-}
-json.writeEndArray();
-} else {
-json.writeStartObject();
-for (Map.Entry<String, @Nullable Object> member : requireObject(value, path).entrySet()) {
-JsonPath memberPath = path.property(member.getKey());
-json.writeFieldName(requireText(Scalar.STRING, member.getKey(), memberPath));
-copyJson(member.getValue(), memberPath, json);
-}
-json.writeEndObject();
-}
-}
+    private void copyJson(@Nullable Object value, JsonPath path, JsonGenerator json) throws IOException {
+        if (value == null) {
+            json.writeNull();
+        } else if (value instanceof Boolean flag) {
+            json.writeBoolean(flag);
+        } else if (value instanceof String) {
+            json.writeString(requireText(Scalar.STRING, value, path));
+        } else if (value instanceof JsonTree.NumberText number) {
+            BigDecimal unused = JsonNumbers.toBigDecimal(number, isStrict, path); // applies the limits
+            json.writeNumber(number.text());
+        } else if (value instanceof Collection<?> elements) {
+            json.writeStartArray();
+            int index = 0;
+            for (Object element : elements) {
+                copyJson(element, path.element(index++), json);
+            }
+            json.writeEndArray();
+        } else {
+            json.writeStartObject();
+            for (Map.Entry<String, @Nullable Object> member :
+                    requireObject(value, path).entrySet()) {
+                JsonPath memberPath = path.property(member.getKey());
+                json.writeFieldName(requireText(Scalar.STRING, member.getKey(), memberPath));
+                copyJson(member.getValue(), memberPath, json);
+            }
+            json.writeEndObject();
+        }
+    }
 
-private static byte[] decodeBase64(String text, JsonPath path) {
+    private static byte[] decodeBase64(String text, JsonPath path) {
         try {
             return Base64.getDecoder().decode(text);
         } catch (IllegalArgumentException malformed) {

@@ -30,9 +30,9 @@ public interface OutsideTarget<E extends Entity<E>> {
             Tracer.@Nullable Parent parent);
 
     /** Sends one of Muster's own requests, which the entity's {@code checkRequests} does not see. */
-<R> CompletionStage<R> askUnchecked(Request<E, R> request, @Nullable Duration timeout);
+    <R> CompletionStage<R> askUnchecked(Request<E, R> request, @Nullable Duration timeout);
 
-/** Like {@link #askFromOutside} without a key, for a read that is not meant to revive an erased entity. */
+    /** Like {@link #askFromOutside} without a key, for a read that is not meant to revive an erased entity. */
     <R> CompletionStage<R> queryFromOutside(
             Request<E, R> query, @Nullable Duration timeout, Tracer.@Nullable Parent parent);
 }

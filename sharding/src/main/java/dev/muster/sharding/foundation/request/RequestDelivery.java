@@ -28,7 +28,8 @@ public record RequestDelivery(
         @Nullable DeliveryKey key,
         String trace,
         int payloadBytes,
-        RequestContext context, Purpose purpose) {
+        RequestContext context,
+        Purpose purpose) {
     /** The order is part of the wire format. */
     public enum Purpose {
         CALL,
@@ -103,7 +104,10 @@ public record RequestDelivery(
     }
 
     public RequestDelivery withPurpose(Purpose newPurpose) {
-        return newPurpose == purpose ? this : new RequestDelivery(entityType, entityId, request, replyTo, key, trace, payloadBytes, context, newPurpose);
+        return newPurpose == purpose
+                ? this
+                : new RequestDelivery(
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, newPurpose);
     }
 
     public boolean isQuery() {

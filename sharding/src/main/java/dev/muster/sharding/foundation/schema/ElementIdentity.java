@@ -17,12 +17,12 @@ final class ElementIdentity {
 
     static boolean hasDuplicates(EntitySchema reader, SchemaType setType, JsonNode elements) {
         SchemaType element = setType.arguments().get(0);
-if (element.name().equals(ValueShape.Struct.MAP_ENTRY)) {
-Set<Object> keys = new HashSet<>();
-elements.forEach(entry -> keys.add(identityOf(reader, element, entry, true)));
-return keys.size() < elements.size();
-}
-return identityOf(reader, setType, elements) instanceof Set<?> distinct && distinct.size() < elements.size();
+        if (element.name().equals(ValueShape.Struct.MAP_ENTRY)) {
+            Set<Object> keys = new HashSet<>();
+            elements.forEach(entry -> keys.add(identityOf(reader, element, entry, true)));
+            return keys.size() < elements.size();
+        }
+        return identityOf(reader, setType, elements) instanceof Set<?> distinct && distinct.size() < elements.size();
     }
 
     static boolean hasDuplicateKeys(EntitySchema reader, SchemaType keyType, JsonNode map) {
@@ -32,11 +32,11 @@ return identityOf(reader, setType, elements) instanceof Set<?> distinct && disti
     }
 
     private static Object identityOf(EntitySchema reader, SchemaType type, JsonNode value) {
-return identityOf(reader, type, value, false);
-}
+        return identityOf(reader, type, value, false);
+    }
 
-/** Returns an object whose {@code equals} compares what the reader keeps of a value, or of the key of a map entry. */
-private static Object identityOf(EntitySchema reader, SchemaType type, JsonNode value, boolean isKeyOnly) {
+    /** Returns an object whose {@code equals} compares what the reader keeps of a value, or of the key of a map entry. */
+    private static Object identityOf(EntitySchema reader, SchemaType type, JsonNode value, boolean isKeyOnly) {
         if (type.isSequence() && value.isArray()) {
             Collection<Object> elements = type.isSet() ? new HashSet<>() : new ArrayList<>();
             value.forEach(
@@ -65,7 +65,7 @@ private static Object identityOf(EntitySchema reader, SchemaType type, JsonNode 
         for (int index = 0; index < variants.size(); index++) {
             for (Map.Entry<String, SchemaType> component : variants.get(index).entrySet()) {
                 boolean isIdentifying = !isKeyOnly || component.getKey().equals(ValueShape.Struct.MAP_KEY);
-if (isIdentifying && value.hasNonNull(component.getKey())) {
+                if (isIdentifying && value.hasNonNull(component.getKey())) {
                     parts.put(
                             index + " " + component.getKey(),
                             identityOf(reader, component.getValue(), value.get(component.getKey())));

@@ -26,10 +26,10 @@ public sealed interface ValueShape {
         CHARACTER,
         STRING,
         UUID,
-BYTES,
-/** Any JSON value, which is encoded as its text. */
-JSON
-}
+        BYTES,
+        /** Any JSON value, which is encoded as its text. */
+        JSON
+    }
 
     /**
      * A JDK value type that is encoded as its standard text, such as {@code Instant}.
@@ -68,11 +68,11 @@ JSON
 
     /** A record, or a Kotlin data class or object. It is compared by identity, because it may contain itself. */
     final class Struct implements ValueShape {
-/** The name of the record that stands for an entry of a map whose keys have no text form. */
-public static final String MAP_ENTRY = "Map.Entry";
+        /** The name of the record that stands for an entry of a map whose keys have no text form. */
+        public static final String MAP_ENTRY = "Map.Entry";
 
-/** The component of that record that contains the key. */
-public static final String MAP_KEY = "key";
+        /** The component of that record that contains the key. */
+        public static final String MAP_KEY = "key";
 
         private final String name;
         private final String javaType;

@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.release;
 
-import dev.muster.sharding.ConversionProvider;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.sharding.ConversionProvider;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.TestProtocols;
@@ -108,12 +108,12 @@ public final class DrawnLineage {
 
     public record Box<T>(T content) {}
 
-public record Key(String text) {
-@Override
-public String toString() {
-return text;
-}
-}
+    public record Key(String text) {
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
 
     enum Storage {
         EVENTS,
@@ -342,32 +342,34 @@ return text;
             }
         }
         arguments.add(declareProvider(folder, lineages).toString());
-assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .isZero();
         return new URLClassLoader(new URL[] {folder.toUri().toURL()}, DrawnLineage.class.getClassLoader());
     }
 
     private static Path declareProvider(Path folder, List<DrawnLineage> lineages) throws IOException {
-List<String> conversions = new ArrayList<>();
-for (DrawnLineage lineage : lineages) {
-for (int index = 0; index < RELEASES; index++) {
-String holder = lineage.name + index + ".";
-Edition edition = lineage.editions.get(index);
-edition.root().conversions(holder + "T").forEach(conversions::add);
-lineage.mirror.conversions(holder + "M").forEach(conversions::add);
-if (edition.legacy() != null) {
-edition.legacy().conversions(holder + "L").forEach(conversions::add);
-}
-}
-}
-Path services = Files.createDirectories(folder.resolve("META-INF/services"));
-Files.writeString(services.resolve(ConversionProvider.class.getName()), "DrawnConversions");
-return Files.writeString(folder.resolve("DrawnConversions.java"),
-"import dev.muster.sharding.*; import java.util.*; public class DrawnConversions implements ConversionProvider {"
-+ " public List<Conversion> conversions() { return List.of(" + String.join(", ", conversions) + "); } }");
-}
+        List<String> conversions = new ArrayList<>();
+        for (DrawnLineage lineage : lineages) {
+            for (int index = 0; index < RELEASES; index++) {
+                String holder = lineage.name + index + ".";
+                Edition edition = lineage.editions.get(index);
+                edition.root().conversions(holder + "T").forEach(conversions::add);
+                lineage.mirror.conversions(holder + "M").forEach(conversions::add);
+                if (edition.legacy() != null) {
+                    edition.legacy().conversions(holder + "L").forEach(conversions::add);
+                }
+            }
+        }
+        Path services = Files.createDirectories(folder.resolve("META-INF/services"));
+        Files.writeString(services.resolve(ConversionProvider.class.getName()), "DrawnConversions");
+        return Files.writeString(
+                folder.resolve("DrawnConversions.java"),
+                "import dev.muster.sharding.*; import java.util.*; public class DrawnConversions implements ConversionProvider {"
+                        + " public List<Conversion> conversions() { return List.of(" + String.join(", ", conversions)
+                        + "); } }");
+    }
 
-List<Compiled> load(ClassLoader loader) throws ReflectiveOperationException {
+    List<Compiled> load(ClassLoader loader) throws ReflectiveOperationException {
         List<Compiled> releases = new ArrayList<>();
         for (Edition edition : editions) {
             Class<?> holder = loader.loadClass(name + releases.size());

@@ -1,9 +1,9 @@
 package dev.muster.sharding.cluster.release;
 
-import java.util.function.Function;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -84,21 +84,21 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
     }
 
     /** The id decides the form of a record, so that the form is the same in each release. */
-boolean isBean() {
-return kind == Kind.RECORD && id % 4 == 1;
-}
+    boolean isBean() {
+        return kind == Kind.RECORD && id % 4 == 1;
+    }
 
-/** A member of a sealed type cannot have a conversion. */
-boolean isConverted() {
-return kind == Kind.RECORD && id % 4 == 2 && !name.startsWith("Member");
-}
+    /** A member of a sealed type cannot have a conversion. */
+    boolean isConverted() {
+        return kind == Kind.RECORD && id % 4 == 2 && !name.startsWith("Member");
+    }
 
-/** Returns the expressions that declare the conversions of the types in this one. */
-Stream<String> conversions(String prefix) {
-return parts().filter(DrawnType::isConverted).distinct().map(part -> part.toJava(prefix) + ".conversion()");
-}
+    /** Returns the expressions that declare the conversions of the types in this one. */
+    Stream<String> conversions(String prefix) {
+        return parts().filter(DrawnType::isConverted).distinct().map(part -> part.toJava(prefix) + ".conversion()");
+    }
 
-/** Returns this type and all types in it. */
+    /** Returns this type and all types in it. */
     Stream<DrawnType> parts() {
         return Stream.concat(
                 Stream.of(this), fields.stream().flatMap(field -> field.type().parts()));
@@ -153,49 +153,56 @@ return parts().filter(DrawnType::isConverted).distinct().map(part -> part.toJava
             case ENUM -> "enum " + name + " { " + body + " }";
             case SEALED -> "sealed interface " + name + " permits " + body + " {}";
             default -> {
-String supertypes = parent == null ? "" : " implements " + parent;
-if (isBean()) {
-yield drop + "@WireBean final class " + name + supertypes + " { " + declareProperties(prefix) + " }";
-} else if (isConverted()) {
-yield "final class " + name + " { " + declareConversion(prefix, body) + " }";
-}
-yield drop + "record " + name + "(" + body + ")" + supertypes + " {}";
-}
-};
-}
+                String supertypes = parent == null ? "" : " implements " + parent;
+                if (isBean()) {
+                    yield drop + "@WireBean final class " + name + supertypes + " { " + declareProperties(prefix)
+                            + " }";
+                } else if (isConverted()) {
+                    yield "final class " + name + " { " + declareConversion(prefix, body) + " }";
+                }
+                yield drop + "record " + name + "(" + body + ")" + supertypes + " {}";
+            }
+        };
+    }
 
-private String declareProperties(String prefix) {
-String properties = join("", field -> """
+    private String declareProperties(String prefix) {
+        String properties = join("", field -> """
     private TYPE NAME;
     @com.fasterxml.jackson.annotation.JsonProperty("WIRE") public TYPE getNAME() { return NAME; }
     @com.fasterxml.jackson.annotation.JsonProperty("WIRE") public void setNAME(TYPE value) { NAME = value; }
-    """.replace("TYPE", field.type().toJava(prefix)).replace("NAME", field.name()).replace("WIRE", field.wireName()));
-return properties + (fields.isEmpty() ? "" : name + "() {} ")
-+ declareCommonMembers(prefix, join("", field -> "this." + field.name() + " = " + field.name() + "; "), "");
-}
+    """.replace("TYPE", field.type().toJava(prefix))
+                .replace("NAME", field.name())
+                .replace("WIRE", field.wireName()));
+        return properties
+                + (fields.isEmpty() ? "" : name + "() {} ")
+                + declareCommonMembers(
+                        prefix, join("", field -> "this." + field.name() + " = " + field.name() + "; "), "");
+    }
 
-private String declareConversion(String prefix, String components) {
-String names = dropped.stream().map(each -> '"' + each + '"').collect(Collectors.joining(", "));
-return "@Wire(value = \"" + name + "\", dropped = {" + names + "}) record Value(" + components + ") {} Value value; "
-+ "static Conversion conversion() { return Conversion.of(" + name + ".class, Value.class, it -> it.value, it -> new "
-+ name + "(" + join(", ", field -> "it." + field.name()) + ")); } "
-+ declareCommonMembers(prefix, "value = new Value(" + join(", ", Field::name) + ");", "value.");
-}
+    private String declareConversion(String prefix, String components) {
+        String names = dropped.stream().map(each -> '"' + each + '"').collect(Collectors.joining(", "));
+        return "@Wire(value = \"" + name + "\", dropped = {" + names + "}) record Value(" + components
+                + ") {} Value value; "
+                + "static Conversion conversion() { return Conversion.of(" + name
+                + ".class, Value.class, it -> it.value, it -> new "
+                + name + "(" + join(", ", field -> "it." + field.name()) + ")); } "
+                + declareCommonMembers(prefix, "value = new Value(" + join(", ", Field::name) + ");", "value.");
+    }
 
-/** Gives a class the constructor and the equality of a record, and a method that returns its components. */
-private String declareCommonMembers(String prefix, String constructorBody, String holder) {
-return """
+    /** Gives a class the constructor and the equality of a record, and a method that returns its components. */
+    private String declareCommonMembers(String prefix, String constructorBody, String holder) {
+        return """
     public SELF(PARAMETERS) { BODY }
     public List<Object> parts() { return Arrays.asList(new Object[] {PARTS}); }
     public boolean equals(Object other) { return other instanceof SELF that && parts().equals(that.parts()); }
     public int hashCode() { return parts().hashCode(); }
     """.replace("SELF", name)
-.replace("PARAMETERS", join(", ", field -> field.type().toJava(prefix) + " " + field.name()))
-.replace("BODY", constructorBody)
-.replace("PARTS", join(", ", field -> holder + field.name()));
-}
+                .replace("PARAMETERS", join(", ", field -> field.type().toJava(prefix) + " " + field.name()))
+                .replace("BODY", constructorBody)
+                .replace("PARTS", join(", ", field -> holder + field.name()));
+    }
 
-private String join(String separator, Function<Field, String> text) {
-return fields.stream().map(text).collect(Collectors.joining(separator));
-}
+    private String join(String separator, Function<Field, String> text) {
+        return fields.stream().map(text).collect(Collectors.joining(separator));
+    }
 }

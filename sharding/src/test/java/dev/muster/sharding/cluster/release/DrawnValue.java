@@ -131,18 +131,16 @@ record DrawnValue(ClassLoader loader, String prefix) {
     }
 
     private static Object toKey(DrawnType map, String text) {
-return switch (map.name()) {
-case "Long" -> Long.valueOf(text);
-case "DrawnLineage.Key" -> new DrawnLineage.Key(text);
-default -> text;
-};
-}
+        return switch (map.name()) {
+            case "Long" -> Long.valueOf(text);
+            case "DrawnLineage.Key" -> new DrawnLineage.Key(text);
+            default -> text;
+        };
+    }
 
-private Object toContainer(DrawnType type, Parts parts) {
+    private Object toContainer(DrawnType type, Parts parts) {
         Map<Object, Object> byKey = new LinkedHashMap<>();
-        parts.byKey()
-                .forEach((key, part) -> byKey.put(
-                        toKey(type, key), toObject(type.content(), part)));
+        parts.byKey().forEach((key, part) -> byKey.put(toKey(type, key), toObject(type.content(), part)));
         return switch (type.kind()) {
             case MAP -> byKey;
             case SET -> new LinkedHashSet<>(byKey.values());
@@ -195,11 +193,11 @@ private Object toContainer(DrawnType type, Parts parts) {
     static Object componentOf(Object record, int index) {
         try {
             if (!record.getClass().isRecord()) {
-Method parts = record.getClass().getMethod("parts");
-parts.setAccessible(true);
-return ((List<?>) parts.invoke(record)).get(index);
-}
-Method accessor = record.getClass().getRecordComponents()[index].getAccessor();
+                Method parts = record.getClass().getMethod("parts");
+                parts.setAccessible(true);
+                return ((List<?>) parts.invoke(record)).get(index);
+            }
+            Method accessor = record.getClass().getRecordComponents()[index].getAccessor();
             accessor.setAccessible(true);
             return accessor.invoke(record);
         } catch (ReflectiveOperationException failure) {

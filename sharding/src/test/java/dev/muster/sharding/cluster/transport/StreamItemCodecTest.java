@@ -20,7 +20,8 @@ class StreamItemCodecTest {
     @Test
     void an_ask_tells_its_receiver_whether_it_is_a_query() {
         assertThat(transmit(ASK).isQuery()).isFalse();
-        assertThat(transmit(ASK.withPurpose(RequestDelivery.Purpose.QUERY)).isQuery()).isTrue();
+        assertThat(transmit(ASK.withPurpose(RequestDelivery.Purpose.QUERY)).isQuery())
+                .isTrue();
     }
 
     @Test
@@ -28,7 +29,8 @@ class StreamItemCodecTest {
         byte[] plain =
                 StreamItemCodec.write(new StreamItem.Request(1, 1, ASK), null).bytes();
 
-        byte[] query = StreamItemCodec.write(new StreamItem.Request(1, 1, ASK.withPurpose(RequestDelivery.Purpose.QUERY)), null)
+        byte[] query = StreamItemCodec.write(
+                        new StreamItem.Request(1, 1, ASK.withPurpose(RequestDelivery.Purpose.QUERY)), null)
                 .bytes();
 
         assertThat(query).startsWith(plain).hasSize(plain.length + 1);

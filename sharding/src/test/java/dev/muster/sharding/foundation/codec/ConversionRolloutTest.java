@@ -1,6 +1,10 @@
 package dev.muster.sharding.foundation.codec;
 
-import dev.muster.sharding.TestProtocols;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.Duration;
+import com.google.protobuf.Int64Value;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Request;
@@ -9,12 +13,6 @@ import dev.muster.sharding.Wire;
 import dev.muster.sharding.WireBean;
 import dev.muster.sharding.cluster.release.ProtocolConflicts;
 import java.util.Map;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-
-import com.google.protobuf.Duration;
-import com.google.protobuf.Int64Value;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -25,7 +23,8 @@ import org.junit.jupiter.api.Test;
 class ConversionRolloutTest {
     private static final TypeProtocol OLD = TestProtocols.of(EntityType.of(Old.class, Old::new));
     private static final TypeProtocol NEW = TestProtocols.of(EntityType.of(New.class, New::new));
-    private static final Duration WAIT = Duration.newBuilder().setSeconds(3).setNanos(4).build();
+    private static final Duration WAIT =
+            Duration.newBuilder().setSeconds(3).setNanos(4).build();
 
     private final RolloutGuard guard = new RolloutGuard();
 
@@ -71,7 +70,8 @@ class ConversionRolloutTest {
 
     @Test
     void the_releases_can_serve_together() {
-        assertThat(ProtocolConflicts.findBetween(OLD.protocolLines(), NEW.protocolLines())).isEmpty();
+        assertThat(ProtocolConflicts.findBetween(OLD.protocolLines(), NEW.protocolLines()))
+                .isEmpty();
     }
 
     @Test
@@ -82,22 +82,27 @@ class ConversionRolloutTest {
         onlyZero.retries = 0;
 
         assertThatThrownBy(() -> OLD.decodeRequest(NEW.encodeSentRequest(new New.Put(customer))))
-                .isInstanceOf(ReleaseMismatchException.class).hasMessageContaining("email");
+                .isInstanceOf(ReleaseMismatchException.class)
+                .hasMessageContaining("email");
         assertThatThrownBy(() -> OLD.decodeRequest(NEW.encodeSentRequest(new New.Put(onlyZero))))
-                .isInstanceOf(ReleaseMismatchException.class).hasMessageContaining("retries");
+                .isInstanceOf(ReleaseMismatchException.class)
+                .hasMessageContaining("retries");
     }
 
     @Test
     void an_old_node_keeps_the_new_values_when_it_rewrites_a_state() {
         New.Key key = new New.Key(1, "eu");
-        EncodedValue stored = NEW.encodeState(new New.State(customer("a@example.com"), WAIT, Map.of(key, customer("b@example.com"))));
+        EncodedValue stored =
+                NEW.encodeState(new New.State(customer("a@example.com"), WAIT, Map.of(key, customer("b@example.com"))));
         guard.update(null, true);
 
         Old.State old = (Old.State) OLD.decodeState(stored).valueEvenIfPartial();
         old.customer().name = "anna";
         old.friends().get(new Old.Key(1)).name = "bob";
-        EncodedValue next = OLD.encodeState(new Old.State(old.customer(), old.waited().toBuilder().setValue(9).build(), old.friends()));
-        New.State read = (New.State) NEW.decodeState(guard.keepUnknownComponents(OLD, stored, next)).valueEvenIfPartial();
+        EncodedValue next = OLD.encodeState(new Old.State(
+                old.customer(), old.waited().toBuilder().setValue(9).build(), old.friends()));
+        New.State read = (New.State)
+                NEW.decodeState(guard.keepUnknownComponents(OLD, stored, next)).valueEvenIfPartial();
 
         assertThat(read.customer()).extracting("name", "email").containsExactly("anna", "a@example.com");
         assertThat(read.friends().get(key)).extracting("name", "email").containsExactly("bob", "b@example.com");
@@ -106,11 +111,14 @@ class ConversionRolloutTest {
 
     @Test
     void keys_that_the_old_release_cannot_tell_apart_are_held_back() {
-        New.State state = new New.State(null, null, Map.of(new New.Key(1, "eu"), customer(null), new New.Key(1, "us"), new New.Customer()));
+        New.State state = new New.State(
+                null, null, Map.of(new New.Key(1, "eu"), customer(null), new New.Key(1, "us"), new New.Customer()));
         state.friends().get(new New.Key(1, "us")).name = "bob";
         guard.update(OLD.schema(), true);
 
-        assertThatThrownBy(() -> guard.encodeState(NEW, state)).isInstanceOf(ReleaseMismatchException.class).hasMessageContaining("duplicates");
+        assertThatThrownBy(() -> guard.encodeState(NEW, state))
+                .isInstanceOf(ReleaseMismatchException.class)
+                .hasMessageContaining("duplicates");
     }
 
     private static New.Customer customer(String email) {

@@ -326,8 +326,8 @@ class JdkValuesTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> describe(Thread.class))
                 .withMessage("it cannot be serialized: it is or contains java.lang.Thread; declare"
-+ " Conversion.of(Thread.class, ThreadValue.class, to, from)\n"
-+ "List each Conversion in a ConversionProvider, or use records, enums, sealed"
+                        + " Conversion.of(Thread.class, ThreadValue.class, to, from)\n"
+                        + "List each Conversion in a ConversionProvider, or use records, enums, sealed"
                         + " interfaces of these, arrays, Collection, List, Set, SortedSet, Map, SortedMap, Optional,"
                         + " OptionalInt, OptionalLong, OptionalDouble, primitive types, BigDecimal, BigInteger, Boolean,"
                         + " Byte, Character, Currency, Double, Duration, Float, Instant, Integer, LocalDate, LocalDateTime,"
