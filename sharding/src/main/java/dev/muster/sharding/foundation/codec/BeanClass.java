@@ -41,12 +41,15 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -247,16 +250,21 @@ final class BeanClass implements RecordLikeClass {
         return mutators.get(index).member() != null;
     }
 
-    /** Avoids passing the owner's values to the setters of another instance, which may point them at that instance. */
+    /** Avoids passing the owner's values to another instance, whose setters or constructor may point them at it. */
     @Override
     public boolean isDefault(Object owner, int index) {
         Optional<Object> initial = blank;
         if (initial == null) {
+            if (creator.getParameterCount() > 0 && holdsBeans(owner, other -> !hasDefault(other))) {
+                return false;
+            }
             initial = createBlank(owner);
             blank = creator.getParameterCount() == 0 ? initial : null;
         }
         if (initial.isEmpty()) { // A builder may require values.
-            return buildMethod != null && RecordLikeClass.super.isDefault(owner, index);
+            return buildMethod != null
+                    && !holdsBeans(owner, other -> true)
+                    && RecordLikeClass.super.isDefault(owner, index);
         }
         Component component = components.get(index);
         try {
@@ -264,6 +272,16 @@ final class BeanClass implements RecordLikeClass {
         } catch (IllegalStateException getterNeedsValue) {
             return false;
         }
+    }
+
+    /** Returns whether one of the selected components has a value that may contain a bean. */
+    private boolean holdsBeans(Object owner, IntPredicate isSelected) {
+        JavaType ownerType = WireCodec.typeFactory().constructType(type);
+        return IntStream.range(0, components.size())
+                .filter(isSelected)
+                .mapToObj(components::get)
+                .anyMatch(component -> component.readValue(owner) != null
+                        && SchemaDescriber.containsBean(component.resolveType(ownerType), new HashSet<>()));
     }
 
     private Optional<Object> createBlank(Object owner) {

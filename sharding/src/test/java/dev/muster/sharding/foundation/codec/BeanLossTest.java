@@ -77,6 +77,26 @@ class BeanLossTest {
     }
 
     @WireBean
+    static final class Shelf {
+        private final List<Book> books;
+        public String note;
+
+        Shelf(List<Book> books) {
+            this.books = books;
+            books.forEach(book -> book.shelf = this);
+        }
+
+        public List<Book> getBooks() {
+            return books;
+        }
+    }
+
+    @WireBean
+    static final class Book {
+        transient Shelf shelf;
+    }
+
+    @WireBean
     static final class Card {
         public long id;
         private String number;
@@ -174,6 +194,15 @@ class BeanLossTest {
         assertThat(copy.placed).isEqualTo(order.placed);
         assertThat(copy.getLines()).hasSize(2).allMatch(line -> line.order == copy);
         assertThat(order.getLines()).allMatch(line -> line.order == order);
+    }
+
+    @Test
+    void encoding_leaves_the_back_references_that_a_constructor_sets_alone() {
+        Shelf shelf = new Shelf(List.of(new Book()));
+
+        TypeCodec.of(Shelf.class).encode(shelf);
+
+        assertThat(shelf.getBooks().get(0).shelf).isSameAs(shelf);
     }
 
     private static Card card(String number) {
