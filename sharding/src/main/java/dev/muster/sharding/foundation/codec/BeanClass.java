@@ -37,6 +37,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Parameter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
@@ -77,7 +78,7 @@ final class BeanClass implements RecordLikeClass {
             ObjectMapper mapper =
                     Mappers.declarationsFor(type).find(type) instanceof Conversion.Bean bean ? bean.mapper() : null;
             try {
-                return new BeanClass(type, mapper == null ? createDefaultMapper() : mapper);
+                return new BeanClass(type, mapper == null ? createDefaultMapper(type) : mapper);
             } catch (JsonMappingException | ReflectiveOperationException | RuntimeException failure) {
                 String reason = failure instanceof JsonMappingException invalid
                         ? invalid.getOriginalMessage()
@@ -165,11 +166,15 @@ final class BeanClass implements RecordLikeClass {
     }
 
     /** A mapper caches the classes that it has seen, so each bean has its own. */
-    private static ObjectMapper createDefaultMapper() {
+    private static ObjectMapper createDefaultMapper(Class<?> type) {
+        // With USE_PROPERTIES_BASED, Jackson prefers any other constructor to the one without parameters.
+        boolean hasDefaultConstructor = Arrays.stream(type.getDeclaredConstructors())
+                .anyMatch(constructor -> constructor.getParameterCount() == 0);
         return JsonMapper.builder()
                 .typeFactory(WireCodec.typeFactory())
                 .annotationIntrospector(new ParameterNames())
-                .constructorDetector(ConstructorDetector.USE_PROPERTIES_BASED)
+                .constructorDetector(
+                        hasDefaultConstructor ? ConstructorDetector.DEFAULT : ConstructorDetector.USE_PROPERTIES_BASED)
                 .visibility(PropertyAccessor.CREATOR, JsonAutoDetect.Visibility.NON_PRIVATE)
                 .build();
     }

@@ -97,6 +97,17 @@ class BeanLossTest {
     }
 
     @WireBean
+    static final class Person {
+        public String name;
+
+        Person() {}
+
+        Person(String first, String last) {
+            name = first + " " + last;
+        }
+    }
+
+    @WireBean
     static final class Card {
         public long id;
         private String number;
@@ -203,6 +214,15 @@ class BeanLossTest {
         TypeCodec.of(Shelf.class).encode(shelf);
 
         assertThat(shelf.getBooks().get(0).shelf).isSameAs(shelf);
+    }
+
+    @Test
+    void a_convenience_constructor_is_ignored_if_there_is_one_without_parameters() {
+        TypeCodec codec = TypeCodec.of(Person.class);
+
+        Person copy = (Person) codec.decode(codec.encode(new Person("Ann", "Lee")));
+
+        assertThat(copy.name).isEqualTo("Ann Lee");
     }
 
     private static Card card(String number) {
