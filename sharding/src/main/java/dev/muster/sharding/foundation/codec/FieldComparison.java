@@ -7,13 +7,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +53,12 @@ final class FieldComparison {
 
     /** The objects that are being compared. Meeting one again closes a cycle. */
     private final Set<Object> path = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    /** The objects that have been found the same as a counterpart, so that each is compared once and not once per path. */
+    private final IdentityHashMap<Object, Object> matched = new IdentityHashMap<>();
+
+    /** The keys of {@link #matched}, latest first. A match may rely on a cycle through an object that then differs. */
+    private final Deque<Object> matchOrder = new ArrayDeque<>();
 
     private FieldComparison() {}
 
@@ -103,24 +112,40 @@ final class FieldComparison {
     private boolean compare(@Nullable Object first, @Nullable Object second) {
         if (first == second) {
             return true;
-        } else if (first == null || second == null || path.size() > WireCodec.MAX_NESTING_DEPTH) {
+        } else if (first == null
+                || second == null
+                || SchemaDescriber.isScalar(first.getClass())
+                || path.size() > WireCodec.MAX_NESTING_DEPTH) {
             return Objects.deepEquals(first, second);
-        } else if (!path.add(first)) {
+        } else if (matched.get(first) == second || !path.add(first)) {
             return true;
         }
+        int earlierMatches = matchOrder.size();
         boolean isSame = compareParts(first, second)
                 && ADDED_FIELDS.get(first.getClass()).stream().allMatch(field -> hasSameField(field, first, second));
         path.remove(first);
+        if (isSame) {
+            matched.put(first, second);
+            matchOrder.push(first);
+        } else {
+            while (matchOrder.size() > earlierMatches) {
+                matched.remove(matchOrder.pop());
+            }
+        }
         return isSame;
     }
 
     private boolean compareParts(Object first, Object second) {
         if (first instanceof Collection<?> these && second instanceof Collection<?> those) {
-            return (areScalars(these) && these.equals(those)) || compareElements(these, those, these instanceof Set);
+            return (areScalars(these) && these.equals(those))
+                    || (these instanceof Set
+                            ? compareElements(these, sortLike(these, those, element -> element), true)
+                            : compareElements(these, those, false));
         } else if (first instanceof Map<?, ?> these && second instanceof Map<?, ?> those) {
             return areScalars(these.keySet()) && these.keySet().equals(those.keySet())
                     ? these.entrySet().stream().allMatch(entry -> compare(entry.getValue(), those.get(entry.getKey())))
-                    : compareElements(these.entrySet(), those.entrySet(), true);
+                    : compareElements(
+                            these.entrySet(), sortLike(these.keySet(), those.entrySet(), Map.Entry::getKey), true);
         } else if (first instanceof Map.Entry<?, ?> one && second instanceof Map.Entry<?, ?> other) {
             return compare(one.getKey(), other.getKey()) && compare(one.getValue(), other.getValue());
         } else if (first instanceof Optional<?> one && second instanceof Optional<?> other) {
@@ -151,6 +176,17 @@ final class FieldComparison {
             }
         }
         return true;
+    }
+
+    /** Sorts elements by the position of an equal key, where the likeliest counterpart of each is. */
+    private static <T extends @Nullable Object> List<T> sortLike(
+            Collection<?> keys, Collection<T> elements, Function<T, @Nullable Object> keyOf) {
+        Map<@Nullable Object, Integer> positions = new HashMap<>();
+        keys.forEach(key -> positions.putIfAbsent(key, positions.size()));
+        List<T> sorted = new ArrayList<>(elements);
+        sorted.sort(
+                Comparator.comparingInt(element -> positions.getOrDefault(keyOf.apply(element), Integer.MAX_VALUE)));
+        return sorted;
     }
 
     /** Scalars can be looked up, so that a large set in another order does not take quadratic time. */
