@@ -186,6 +186,50 @@ class RequestContextTest {
     }
 
     @Test
+    void a_refusal_that_comes_too_late_for_its_caller_does_not_reach_another_with_the_same_key() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            ledger(kit, "a", ANN).await(new Ledger.Claim("acme"));
+            Instant firstTried = kit.now();
+
+            ledger(kit, "a", ANN).tell(new Note("first"));
+            ledger(kit, "a", ANN).tell(new Note("second"));
+            CompletionStage<String> refused =
+                    ledger(kit, "a", BOB).once("k", firstTried).ask(new Note("x"), Duration.ofMillis(45));
+            CompletionStage<String> accepted =
+                    ledger(kit, "a", ANN).once("k", firstTried).ask(new Note("x"));
+
+            assertThat(kit.await(accepted)).isEqualTo("ann");
+            assertThatThrownBy(() -> kit.await(refused)).hasCauseInstanceOf(RequestRejected.class);
+        }
+    }
+
+    static final class Fragile extends Workflow<Fragile, String> {
+        Fragile() {
+            checkRequests((request, context) -> {
+                if (request.equals(Workflow.retry())) {
+                    throw new RequestRejected("for operators only");
+                }
+            });
+            step("ask", plan -> ask(Ledger.class, plan, new Note("step"))).keep((plan, reply) -> {
+                throw new IllegalStateException("cannot keep it");
+            });
+        }
+    }
+
+    @Test
+    void a_check_does_not_keep_a_workflow_from_reporting_that_it_is_stuck() {
+        try (ApplicationKit kit = ApplicationKit.of(application().entity(Fragile.class, Fragile::new), 1)) {
+            EntityRef<Fragile> fragile = kit.entity(Fragile.class, "w");
+
+            fragile.await(Workflow.start("a"));
+            kit.advance(Duration.ofSeconds(5));
+
+            assertThat(fragile.await(Workflow.<Fragile, String>status()).phase())
+                    .isEqualTo(WorkflowStatus.Phase.STUCK);
+        }
+    }
+
+    @Test
     void a_scope_that_a_handler_leaves_open_ends_with_it() {
         try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
             kit.entity(Ledger.class, "a").await(new Ledger.LeaveScopeOpen());

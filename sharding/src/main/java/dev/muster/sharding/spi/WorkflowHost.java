@@ -3,7 +3,6 @@ package dev.muster.sharding.spi;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Workflow;
 import java.time.Instant;
 
@@ -16,8 +15,6 @@ import java.time.Instant;
  */
 public interface WorkflowHost<W extends Workflow<W, P>, P> {
     EntityRef<W> self();
-
-    void sendRetryToSelf(RequestContext context);
 
     /** Returns the workflow's {@code now()}, which a subclass may override. */
     Instant now();

@@ -2,13 +2,17 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.RateLimit;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.PipeSink;
+import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.limit.Permit;
 import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.limit.Waiter;
+import dev.muster.sharding.spi.WorkflowHost;
 import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.SagaHistory;
@@ -347,9 +351,20 @@ final class ServiceCalls {
     /** Sends {@link Workflow#retry} to this workflow, which reactivates it if it has been passivated. Thread safe. */
     void sendRetryToSelf() {
         try {
-            context.host().sendRetryToSelf(context.ownContext());
+            sendRetry(context.host());
         } catch (EntityException unsent) { // The next reminder or redelivery has the same effect.
             LOG.debug("Failed to send a retry request to workflow {}: [{}]", context.name(), unsent.toString());
+        }
+    }
+
+    /** A tell can wait for a restart, but only an ask can pass the workflow's check of requests. */
+    @SuppressWarnings("unchecked") // A reference and its target have the same entity class.
+    private <W extends Workflow<W, P>, P> void sendRetry(WorkflowHost<W, P> host) {
+        EntityRef<W> self = host.self().withContext(RequestContext.empty());
+        if (context.behavior().handlers().requestCheck() == null) {
+            self.tell(Workflow.<W, P>retry());
+        } else {
+            Object unused = ((OutsideTarget<W>) self).askUnchecked(Workflow.<W, P>retry(), null);
         }
     }
 }

@@ -43,7 +43,6 @@ final class WorkflowContext<P> {
 
     private final Supplier<@Nullable DeliveryTracker> tracker;
     private RequestContext inputContext = RequestContext.empty();
-    private volatile RequestContext ownContext = RequestContext.empty();
 
     WorkflowContext(
             EntityBehavior behavior,
@@ -105,12 +104,7 @@ final class WorkflowContext<P> {
     }
 
     void onInput(RequestContext ofInput) {
-        DeliveryTracker current = tracker.get();
-        DeliveryState stored = current == null ? null : current.state();
         inputContext = ofInput;
-        ownContext = storedState().plan() == null
-                ? ofInput
-                : stored == null ? RequestContext.empty() : stored.processContext();
     }
 
     /** Returns the context of the request that is being handled, such as that of a signal's sender. */
@@ -118,9 +112,14 @@ final class WorkflowContext<P> {
         return inputContext;
     }
 
-    /** Returns the context of the request that has started the workflow, or is about to. Thread safe. */
+    /** Returns the context of the request that has started the workflow, or is about to. */
     RequestContext ownContext() {
-        return ownContext;
+        if (storedState().plan() == null) {
+            return inputContext;
+        }
+        DeliveryTracker current = tracker.get();
+        DeliveryState stored = current == null ? null : current.state();
+        return stored == null ? RequestContext.empty() : stored.processContext();
     }
 
     WorkflowEnvironment environment() {

@@ -22,6 +22,7 @@ import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.request.WireFields;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +57,8 @@ public final class StreamItemCodec {
 
     private static final int MAX_KIND = 127;
     private static final int MAX_FINGERPRINT_BYTES = 1024;
-    private static final Purpose[] PURPOSES = Purpose.values();
+    /** The purposes in the order of their wire codes. */
+    private static final List<Purpose> PURPOSES = List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION);
 
     /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
     private static final int MAX_MESSAGE_BYTES = WireCodec.MAX_VALUE_BYTES + (64 << 10);
@@ -204,7 +206,7 @@ public final class StreamItemCodec {
         } else {
             out.writeString(delivery.trace()).writeVarint(remainingMillis);
             if (delivery.key() == null && delivery.purpose() != Purpose.CALL) {
-                out.writeVarint(delivery.purpose().ordinal());
+                out.writeVarint(PURPOSES.indexOf(delivery.purpose()));
             }
             if (delivery.key() instanceof IdempotencyKey key) {
                 RequestFingerprint fingerprint = key.fingerprint();
@@ -391,7 +393,7 @@ public final class StreamItemCodec {
         handler.onRequest(
                 shard,
                 epoch,
-                purpose > 0 && purpose < PURPOSES.length ? delivery.withPurpose(PURPOSES[(int) purpose]) : delivery,
+                purpose > 0 && purpose < PURPOSES.size() ? delivery.withPurpose(PURPOSES.get((int) purpose)) : delivery,
                 correlationId,
                 new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
     }

@@ -143,7 +143,6 @@ final class Commit {
 
     private void addMember(RequestTurn turn) {
         EncodedWrite write = turn.write();
-        DeliveryTracker tracker = instance.trackerIfPresent();
         AcceptedWrite result;
         if (write == null) {
             result = new AcceptedWrite(

@@ -30,6 +30,9 @@ public final class RequestTurn extends Turn {
     /** Whether the sender first has to store that its message erases this entity; see {@link Outbox}. */
     private boolean needsConfirmation;
 
+    /** Whether the entity's check has refused this caller, which says nothing about others with the same key. */
+    private boolean isRefused;
+
     RequestTurn(EntityInstance instance, RequestDelivery delivery, Class<?> requestType) {
         super(instance, delivery);
         this.delivery = delivery;
@@ -120,6 +123,7 @@ public final class RequestTurn extends Turn {
     /** Rejects the request without its handler. A message stores that, or a late copy of it could still be accepted. */
     void reject(Object request, BehaviorOutput.Reject rejection) {
         if (delivery.isFromCaller()) {
+            isRefused = true;
             perform(List.of(rejection));
         } else {
             instance().getOrCreateTracker().beginRequest(delivery.key(), request.getClass());
@@ -153,7 +157,7 @@ public final class RequestTurn extends Turn {
                 replyTo.reply(requestType, reply.value());
             }
         } else if (ending instanceof BehaviorOutput.Reject rejection) {
-            if (hasAttemptTimedOut()) {
+            if (!isRefused && hasAttemptTimedOut()) {
                 share(rejection.toReply());
             }
             rejection.sendTo(replyTo);

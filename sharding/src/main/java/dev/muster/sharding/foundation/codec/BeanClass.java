@@ -100,6 +100,7 @@ final class BeanClass implements RecordLikeClass {
     private final Map<Field, Optional<Component>> fields = new LinkedHashMap<>();
 
     /** An instance with the initial values, if the creator has no parameters. Null until it is needed. */
+    @SuppressWarnings("NullableOptional") // Null and empty have different meanings.
     private volatile @Nullable Optional<Object> blank;
 
     /**
@@ -111,6 +112,7 @@ final class BeanClass implements RecordLikeClass {
     private record Mutator(@Nullable Member member, int creatorIndex, boolean unwrapsOptional) {}
 
     private BeanClass(Class<?> type, ObjectMapper mapper) throws JsonMappingException, ReflectiveOperationException {
+
         this.type = type;
         if (Modifier.isAbstract(type.getModifiers())
                 || Collection.class.isAssignableFrom(type)

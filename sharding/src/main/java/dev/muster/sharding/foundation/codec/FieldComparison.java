@@ -135,6 +135,7 @@ final class FieldComparison {
         return isSame;
     }
 
+    @SuppressWarnings("UndefinedEquals") // It is only a shortcut; collections that are not equal are compared below.
     private boolean compareParts(Object first, Object second) {
         if (first instanceof Collection<?> these && second instanceof Collection<?> those) {
             return (areScalars(these) && these.equals(those))
@@ -142,7 +143,7 @@ final class FieldComparison {
                             ? compareElements(these, sortLike(these, those, element -> element), true)
                             : compareElements(these, those, false));
         } else if (first instanceof Map<?, ?> these && second instanceof Map<?, ?> those) {
-            return areScalars(these.keySet()) && these.keySet().equals(those.keySet())
+            return (areScalars(these.keySet()) && these.keySet().equals(those.keySet()))
                     ? these.entrySet().stream().allMatch(entry -> compare(entry.getValue(), those.get(entry.getKey())))
                     : compareElements(
                             these.entrySet(), sortLike(these.keySet(), those.entrySet(), Map.Entry::getKey), true);

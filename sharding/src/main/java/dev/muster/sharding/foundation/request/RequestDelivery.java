@@ -30,7 +30,7 @@ public record RequestDelivery(
         int payloadBytes,
         RequestContext context,
         Purpose purpose) {
-    /** The order is part of the wire format. */
+    /** Why an ask is sent. */
     public enum Purpose {
         CALL,
         /** A read, which does not revive an erased entity. */
