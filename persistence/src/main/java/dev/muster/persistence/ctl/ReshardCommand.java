@@ -1,5 +1,6 @@
 package dev.muster.persistence.ctl;
 
+import java.util.TreeMap;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.cassandra.DriverSettings;
@@ -24,6 +25,7 @@ public final class ReshardCommand {
               messages and remembered entities. If it is interrupted, run it again.
               --apply                  converts the store; without it, the command only shows what it would convert
               --they-are-stopped       confirms that all nodes are stopped, if the store keeps no record of them
+              --separator TYPE=CHAR    changes the separator of a type's @PlacementKey; TYPE= removes it. Repeatable
               --types TYPE,...         also converts these types, which only an earlier version of Muster has hosted
             """ + ClusterStoreOptions.USAGE;
 
@@ -38,6 +40,9 @@ public final class ReshardCommand {
 
         @Option(names = "--types")
         String types = "";
+
+        @Option(names = "--separator")
+        Map<String, String> separators = new TreeMap<>();
 
         @Mixin
         ClusterStoreOptions store;
@@ -86,7 +91,7 @@ public final class ReshardCommand {
                 positionals.get(0),
                 Integer.parseInt(positionals.get(1)),
                 options.types.isEmpty() ? List.of() : List.of(options.types.split(",", -1)),
-                options.isApplied,
+                options.separators, options.isApplied,
                 options.isStopConfirmed);
     }
 

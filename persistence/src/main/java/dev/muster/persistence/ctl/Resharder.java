@@ -1,5 +1,6 @@
 package dev.muster.persistence.ctl;
 
+import java.util.Map;
 import com.typesafe.config.Config;
 import dev.muster.persistence.command.StoreCommandResult;
 import java.util.List;
@@ -15,6 +16,7 @@ public interface Resharder {
      * @param store the value of {@code muster.store}
      * @param storeConfig the settings of the store and its driver, under their usual paths
      * @param unrecordedTypes the types to convert in addition to those that the store records for the cluster
+     * @param newSeparators the types whose placement key changes, each with its separator or an empty string
      * @param isApplied false for a dry run
      * @param isStopConfirmed whether the operator vouches that the nodes are stopped, for a store that cannot tell
      */
@@ -23,7 +25,7 @@ public interface Resharder {
             Config storeConfig,
             String clusterName,
             int shards,
-            List<String> unrecordedTypes,
+            List<String> unrecordedTypes, Map<String, String> newSeparators,
             boolean isApplied,
             boolean isStopConfirmed) {}
 

@@ -1,5 +1,6 @@
 package dev.muster.runtime.admin;
 
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -153,7 +154,7 @@ final class ClusterEndpoints {
     EntityLocation locateEntity(WebRequest request) {
         EntityType<?> type = QueryParameters.requireEntityType(request, types);
         String id = QueryParameters.requireString(request, "id");
-        int shard = ShardId.of(id, node.settings().hosting().shards()).number();
+        int shard = TypePlacement.declaredBy(type.type()).shardOf(id, node.settings().hosting().shards()).number();
         Optional<String> owner;
         List<MissingMember> missing = List.of();
         try {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.admin;
 
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.membership.downing.Decision;
@@ -164,8 +165,8 @@ final class MemberQueryHandler {
                 .map(AdminViews.ShardRow::shard)
                 .collect(Collectors.toSet());
         int shardCount = node.settings().hosting().shards();
-        return stuck.stream()
-                .filter(row -> hosted.contains(ShardId.of(row.id(), shardCount).number()))
+        TypePlacement placement = TypePlacement.declaredBy(type.type());
+ return stuck.stream().filter(row -> hosted.contains(placement.shardOf(row.id(), shardCount).number()))
                 .count();
     }
 

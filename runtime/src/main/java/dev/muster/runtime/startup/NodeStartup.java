@@ -1,5 +1,7 @@
 package dev.muster.runtime.startup;
 
+import dev.muster.sharding.cluster.placement.PlacementRoles;
+import org.apache.pekko.cluster.Cluster;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.LevelNotReached;
@@ -464,6 +466,7 @@ public final class NodeStartup {
         } finally {
             subscription.close();
         }
+        requireAgreedPlacement();
         CompletionStage<Void> received = components.services().crdts().receivedUnlessStalled(stallTimeout());
         // Agree again, because a member that had not seen this node yet may have changed the release contract.
         ReleaseContract contract = awaitContract(releaseManager
@@ -498,6 +501,17 @@ public final class NodeStartup {
             throw new StartFailure(STOPPED_DURING_STARTUP);
         }
         mayHost.complete(null);
+    }
+
+    private void requireAgreedPlacement() {
+        Cluster cluster = Cluster.get(components.services().system().classicSystem());
+        for (EntityType<?> type : plan.types().all()) {
+            boolean isStored = plan.storedTypeNames().contains(type.name());
+            PlacementRoles.findConflict(cluster.state().getMembers(), cluster.selfMember(), type.name(), isStored)
+                    .ifPresent(conflict -> {
+                        throw new StartFailure(conflict);
+                    });
+        }
     }
 
     private Duration stallTimeout() {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.startup;
 
+import dev.muster.sharding.cluster.placement.PlacementRoles;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
@@ -102,7 +103,7 @@ public record StartupPlan(
             }
             ProtocolTable protocol = ProtocolTable.of(types.all());
             Config config = NodeConfig.withTypes(
-                    NodeConfig.build(settings, merged, application, protocol, types.advertisedHash(protocol)),
+                    NodeConfig.withRoles(NodeConfig.build(settings, merged, application, protocol, types.advertisedHash(protocol)), PlacementRoles.toRoles(types.all())),
                     types.hosted());
             MembershipConfigValidator.validate(config);
             NodeStore store = new NodeStore(settings.storage().store(), config, dataSource);

@@ -1,5 +1,6 @@
 package dev.muster.runtime.store;
 
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
@@ -75,10 +76,9 @@ public final class StoreResharder implements Resharder {
                 () -> StoreReaders.openView(system),
                 storeDecorator.apply(SystemStore.of(system)),
                 request.clusterName(),
-                request.unrecordedTypes(),
-                request.shards());
+                request.unrecordedTypes(), request.shards(), request.newSeparators());
         String cluster = "cluster " + request.clusterName();
-        String count = request.shards() + (request.shards() == 1 ? " shard" : " shards");
+        String count = request.shards() + (request.shards() == 1 ? " shard" : " shards") + request.newSeparators().entrySet().stream().map(type -> ", with " + type.getKey() + " placed by " + TypePlacement.describe(type.getValue())).collect(Collectors.joining());
         if (change.isComplete()) {
             return new StoreCommandResult(0, "The " + cluster + " already has " + count + "; nothing was changed.");
         }

@@ -79,7 +79,7 @@ final class Household {
         return IntStream.range(0, size).mapToObj(number -> "id-" + number).toList();
     }
 
-    private void finish(String work) {
+    void finish(String work) {
         if (!isReleased) {
             throw new IllegalStateException("not released yet");
         }

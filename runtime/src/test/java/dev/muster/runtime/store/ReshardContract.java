@@ -1,5 +1,10 @@
 package dev.muster.runtime.store;
 
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.PlacementKey;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Wire;
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -101,6 +106,63 @@ abstract class ReshardContract {
 
         assertThat(writes).isGreaterThan(40);
         assertEntityWorkRuns(household, 2);
+    }
+
+    /** {@link Household.Alarm} with a placement key, which is "id" for all of a household's ids. */
+    @Wire("Alarm")
+    @PlacementKey(separator = "-")
+    static final class KeyedAlarm extends DurableEntity<KeyedAlarm, Integer> {
+        record Arm() implements Request<KeyedAlarm, Void> {}
+
+        record Ring() implements Request<KeyedAlarm, Void> {}
+
+        KeyedAlarm(Household household) {
+            super(0);
+            on(Arm.class, arm -> save(0).remind("ring", Duration.ofSeconds(3), new Ring()).thenDone());
+            on(Ring.class, ring -> {
+                household.finish("rang " + id());
+                return save(1).thenDone();
+            });
+        }
+    }
+
+    private Node.Builder keyed(Household household, int shards) {
+        return node(shards)
+                .entity(KeyedAlarm.class, () -> new KeyedAlarm(household))
+                .settings(Map.of("muster.retired-types", List.of("Mailbox", "Lamp")));
+    }
+
+    @Test
+    @Tag("slow")
+    void a_new_placement_key_is_refused_until_the_reminders_have_moved() {
+        Household household = storeEntityWork(10, 8);
+
+        assertThatThrownBy(() -> keyed(household, 8).start().close())
+                .isInstanceOf(StartFailure.class)
+                .hasMessageContaining("run: muster ctl reshard home 8 --separator 'Alarm=-' --apply");
+        assertThatThrownBy(() -> reshard("home", "8", "--separator", "Alram=-", "--apply"))
+                .hasMessageContaining("no type 'Alram'");
+        assertThatThrownBy(() -> reshard("home", "8", "--separator", "Alarm=x", "--apply"))
+                .hasMessageContaining("has the separator 'x'");
+        assertThat(reshard("home", "8", "--separator", "Alarm=-", "--apply").text())
+                .contains("with Alarm placed by the part of the id before '-'");
+        assertThatThrownBy(() -> household.declareEntities(node(8)).start().close())
+                .hasMessageContaining("run: muster ctl reshard home 8 --separator 'Alarm=' --apply");
+        reshard("home", "5", "--apply");
+
+        household.release();
+        assertWorkRuns(household, keyed(household, 5), household.expectedWork("rang "));
+    }
+
+    @Test
+    @Tag("slow")
+    void a_placement_key_can_be_removed_again() {
+        Household household = storeEntityWork(10, 8);
+        reshard("home", "8", "--separator", "Alarm=-", "--separator", "Lamp=-", "--apply");
+
+        reshard("home", "8", "--separator", "Alarm=", "--separator", "Lamp=", "--apply");
+
+        assertEntityWorkRuns(household, 8);
     }
 
     private void assertWorkSurvives(int oldShards, int... newShards) {

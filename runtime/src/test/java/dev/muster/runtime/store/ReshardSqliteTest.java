@@ -1,5 +1,6 @@
 package dev.muster.runtime.store;
 
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -110,7 +111,7 @@ class ReshardSqliteTest extends ReshardContract {
     private static ShardCountChange newChange(Node node, int shards) {
         ActorSystem system = node.system().classicSystem();
         return new ShardCountChange(
-                system, () -> StoreReaders.openView(system), SystemStore.of(system), "home", List.of(), shards);
+                system, () -> StoreReaders.openView(system), SystemStore.of(system), "home", List.of(), shards, Map.of());
     }
 
     @Test

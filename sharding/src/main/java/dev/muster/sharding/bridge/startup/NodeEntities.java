@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.Entity;
@@ -130,6 +131,9 @@ public final class NodeEntities {
         RebuildLimiter rebuildLimiter = new RebuildLimiter();
         OutboxSender outboxSender = new ShardedOutboxSender(node);
         for (EntityType<?> type : types) {
+            if (!TypePlacement.declaredBy(type.type()).equals(node.placementOf(type.name()))) {
+                throw new IllegalArgumentException(type.name() + " has a @PlacementKey, which needs a Node");
+            }
             EntityTypeContext typeContext = new EntityTypeContext(
                     EntityTypeAccess.get().protocolOf(protocol, type.name()),
                     () -> EntityTypeAccess.get().newBehavior(type),

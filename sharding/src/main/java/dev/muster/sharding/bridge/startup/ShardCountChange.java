@@ -1,5 +1,7 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.sharding.cluster.placement.TypePlacement;
+import java.util.Map;
 import static dev.muster.sharding.bridge.startup.StoreChecks.HOSTED_BY;
 import static dev.muster.sharding.bridge.startup.StoreChecks.SHARDS;
 
@@ -16,7 +18,7 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorSystem;
 
 /**
- * Converts the store of a stopped cluster to another number of shards. It needs no entity classes, because an entity's
+ * Converts the store of a stopped cluster to another number of shards, or to other placement keys. It needs no entity classes, because an entity's
  * own data does not depend on its shard. Only the {@link ShardLists} and the {@link RememberedShards} do.
  *
  * <p>The first write replaces the recorded number of every type with a {@link ReshardMarker}, on which {@link
@@ -34,6 +36,7 @@ public final class ShardCountChange {
     private final SystemStore store;
     private final String clusterName;
     private final int shards;
+    private final Map<String, String> newSeparators;
     private final String runId = UUID.randomUUID().toString();
     private final SettingsRecord original;
     private final SortedSet<String> types = new TreeSet<>();
@@ -58,6 +61,7 @@ public final class ShardCountChange {
      * Reads which types belong to the cluster. That includes the types that a cluster has dropped, which have no owner.
      *
      * @param unrecordedTypes further types, for which an earlier version of Muster has recorded nothing
+     * @param newSeparators the types whose placement key changes, each with its separator or an empty string
      * @throws IllegalArgumentException if {@code shards} is out of range, or the cluster has no types in this store
      */
     public ShardCountChange(
@@ -65,8 +69,7 @@ public final class ShardCountChange {
             Supplier<StoreView> views,
             SystemStore store,
             String clusterName,
-            Collection<String> unrecordedTypes,
-            int shards) {
+            Collection<String> unrecordedTypes, int shards, Map<String, String> newSeparators) {
         if (shards < 1 || shards > ShardCountEvidence.MAX_SHARDS) {
             throw new IllegalArgumentException(
                     "the number of shards must be between 1 and " + ShardCountEvidence.MAX_SHARDS + ", was " + shards);
@@ -76,6 +79,7 @@ public final class ShardCountChange {
         this.store = store;
         this.clusterName = clusterName;
         this.shards = shards;
+ this.newSeparators = Map.copyOf(newSeparators);
         this.original = settingsStore.read();
 
         for (String type : unrecordedTypes) {
@@ -100,9 +104,17 @@ public final class ShardCountChange {
                     + " node of this version with the old number of shards");
         }
         types.addAll(original.scopesWith(HOSTED_BY, String::isEmpty));
+        newSeparators.forEach((type, separator) -> {
+            TypePlacement.requireSeparator(type, separator);
+            if (!types.contains(type)) {
+                throw new IllegalArgumentException("the store records no type '" + type + "' for the cluster "
+                        + clusterName + ", only " + String.join(", ", types)
+                        + ". A new type, or one that stores nothing, needs no conversion");
+            }
+        });
     }
 
-    /** Returns whether every type is already stored with the new number of shards. */
+    /** Returns whether every type is already stored with the new number of shards and its new separator. */
     public boolean isComplete() {
         return isComplete(original);
     }
@@ -150,7 +162,7 @@ public final class ShardCountChange {
         }
         try {
             SettingsRecord marked = settingsStore.read();
-            types.forEach(type -> convert(type, shardLimit(marked, type)));
+            types.forEach(type -> convert(type, shardLimit(marked, type), separatorOf(marked, type)));
             requireStopped.run();
             settingsStore.update(record -> hasOwnMarkers(record) ? withNewCount(record) : record);
             if (!isComplete(settingsStore.read())) {
@@ -164,12 +176,17 @@ public final class ShardCountChange {
         }
     }
 
-    private void convert(String type, int shardLimit) {
+    /** Returns the separator that a type has after this change. */
+    private String separatorOf(SettingsRecord record, String type) {
+        return newSeparators.getOrDefault(type, RecordedShards.separatorOf(record, type));
+    }
+
+    private void convert(String type, int shardLimit, String separator) {
         ShardLists.read(scanner, ShardLists.Kind.WAKEUP_SCHEDULES, type, shardLimit)
-                .redistribute(store, shards, this::requireOwnMarkers);
+                .redistribute(store, shards, separator, this::requireOwnMarkers);
         SortedSet<Integer> rememberedShards = ShardLists.read(
                         scanner, ShardLists.Kind.REMEMBERED_ENTITIES, type, shardLimit)
-                .redistribute(store, shards, this::requireOwnMarkers);
+                .redistribute(store, shards, separator, this::requireOwnMarkers);
         RememberedShards.replace(scanner, store, type, rememberedShards);
     }
 
@@ -191,6 +208,7 @@ public final class ShardCountChange {
         SettingsRecord next = record;
         for (String type : types) {
             next = next.with(type, SHARDS, new ReshardMarker(shardLimit(record, type), runId).toText());
+ next = RecordedShards.withSeparator(next, type, separatorOf(record, type));
             if (record.get(type, HOSTED_BY).isEmpty()) {
                 next = next.with(type, HOSTED_BY, clusterName);
             }
@@ -199,19 +217,23 @@ public final class ShardCountChange {
     }
 
     private SettingsRecord withoutOwnMarkers(SettingsRecord record) {
-        return hasOwnMarkers(record) ? record.withValuesOf(beforeMarkers, types, SHARDS) : record;
+        return hasOwnMarkers(record) ? record.withValuesOf(beforeMarkers, types, SHARDS).withValuesOf(beforeMarkers, types, RecordedShards.SEPARATOR) : record;
     }
 
     private SettingsRecord withNewCount(SettingsRecord record) {
         SettingsRecord next = record;
         for (String type : types) {
-            next = next.with(type, SHARDS, Integer.toString(shards));
+            next = next.with(type, SHARDS, RecordedShards.toText(shards, separatorOf(record, type)));
         }
         return next;
     }
 
     private boolean isComplete(SettingsRecord record) {
-        return record.scopesWith(SHARDS, Integer.toString(shards)::equals).containsAll(types);
+        return types.stream().allMatch(type -> {
+            String separator = separatorOf(record, type);
+            return record.get(type, SHARDS).equals(Optional.of(RecordedShards.toText(shards, separator)))
+                    && RecordedShards.separatorOf(record, type).equals(separator);
+        });
     }
 
     private boolean hasOwnMarkers(SettingsRecord record) {

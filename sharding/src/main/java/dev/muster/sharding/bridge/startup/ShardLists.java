@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.core.delivery.WakeupEntries;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
@@ -89,12 +90,13 @@ final class ShardLists {
      * Moves every entry to the list of its shard, and reads the result back.
      *
      * @param shards the new number of shards, at most the limit with which the lists were read
+     * @param separator ends the placement key in an id; empty if there is none
      * @param beforeWrites called once all fences are held; it throws to prevent the writes
      * @return the shards that have entries
      * @throws IllegalStateException if the store fails, or if another process writes the lists
      */
-    SortedSet<Integer> redistribute(SystemStore store, int shards, Runnable beforeWrites) {
-        SortedMap<Integer, Map<String, Long>> target = groupByShard(shards);
+    SortedSet<Integer> redistribute(SystemStore store, int shards, String separator, Runnable beforeWrites) {
+        SortedMap<Integer, Map<String, Long>> target = groupByShard(shards, separator);
         SortedSet<Integer> affected = new TreeSet<>(stored.keySet());
         affected.addAll(target.keySet());
         Map<Integer, ShardListWriter> writers = new HashMap<>();
@@ -128,12 +130,12 @@ final class ShardLists {
     }
 
     /** An entity that is in several schedules gets the earliest time, because an early activation is harmless. */
-    private SortedMap<Integer, Map<String, Long>> groupByShard(int shards) {
+    private SortedMap<Integer, Map<String, Long>> groupByShard(int shards, String separator) {
         SortedMap<Integer, Map<String, Long>> lists = new TreeMap<>();
         for (StoredList list : stored.values()) {
             list.entries()
                     .forEach((id, millis) -> lists.computeIfAbsent(
-                                    ShardId.of(id, shards).number(), shard -> new TreeMap<>())
+                                    ShardId.of(TypePlacement.keyOf(id, separator), shards).number(), shard -> new TreeMap<>())
                             .merge(id, millis, Math::min));
         }
         return lists;

@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityType;
@@ -75,7 +76,8 @@ public final class StoreChecks {
     private static final String DURABLE_KEYS_SCOPE = "muster:durable-keys";
 
     static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
-    private static final int DEFAULT_SHARDS = 256;
+    private static final String FOUND_BY_SHARD = "Reminders, unsent messages and remembered entities are found by their shard";
+ private static final int DEFAULT_SHARDS = 256;
     private static final int MAX_LISTED_CANDIDATES = 8;
     private static final Logger LOG = OneLineLogger.of(StoreChecks.class);
 
@@ -91,6 +93,7 @@ public final class StoreChecks {
     private final Collection<TypeProtocol> protocols;
     private final SortedSet<String> rememberedTypes = new TreeSet<>();
     private final Set<String> typesWithRetention;
+    private final Map<String, String> separators = new TreeMap<>();
 
     /** The types of this node that keep data in the store, because they are persistent or remember their entities. */
     private final SortedMap<String, TypeProtocol> storedTypes = new TreeMap<>();
@@ -120,6 +123,7 @@ public final class StoreChecks {
         this.settingsStore = new SettingsStore(system, scanner);
         this.protocols = ProtocolRegistry.of(system).all();
         this.typesWithRetention = TypeProtocols.findTypesWithRetention(entityTypes);
+        entityTypes.forEach(type -> separators.put(type.name(), TypePlacement.declaredBy(type.type()).separator()));
         entityTypes.stream()
                 .filter(type -> type.settings().remember() == Remember.ENTITIES)
                 .forEach(type -> rememberedTypes.add(type.name()));
@@ -335,29 +339,52 @@ public final class StoreChecks {
                     || record.get(type, HOSTED_BY).orElse(clusterName).equals(clusterName)) {
                 throw new StartupRejectedException("a change of " + SHARDS + " is in progress or was interrupted, so"
                         + " the entities of " + type + " are only partly converted. Wait for it to end, or complete it"
-                        + " with: " + reshardCommand());
+                        + " with: " + reshardCommand(record));
             }
         }
     }
 
-    private String reshardCommand() {
-        return "muster ctl reshard " + clusterName + " " + shards + " --apply";
+    /** Returns the command that converts the store to the shards and separators of this node. */
+    private String reshardCommand(SettingsRecord record) {
+        StringBuilder command = new StringBuilder("muster ctl reshard " + clusterName + " " + shards);
+        for (String type : storedTypes.keySet()) {
+            if (!separatorOf(type).equals(RecordedShards.separatorOf(record, type))) {
+                command.append(" --separator '").append(type).append('=').append(separatorOf(type)).append('\'');
+            }
+        }
+        return command + " --apply";
+    }
+
+    private String separatorOf(String type) {
+        return separators.getOrDefault(type, "");
+    }
+
+    private StartupRejectedException newSeparatorMismatch(SettingsRecord record, String type) {
+        return new StartupRejectedException("the entities of " + type + " were placed by "
+                + TypePlacement.describe(RecordedShards.separatorOf(record, type)) + ", but this node places them by "
+                + TypePlacement.describe(separatorOf(type)) + ". " + FOUND_BY_SHARD
+                + ". Restore the type's @PlacementKey, or stop all nodes and run: " + reshardCommand(record));
     }
 
     private void requireSameSettings(SettingsRecord record) {
         requireNoUnfinishedReshard(record);
+        for (String type : storedTypes.keySet()) {
+            if (record.get(type, SHARDS).isPresent() && !RecordedShards.separatorOf(record, type).equals(separatorOf(type))) {
+                throw newSeparatorMismatch(record, type);
+            }
+        }
         storedTypes.forEach((name, protocol) -> fixedSettings(protocol)
                 .forEach((key, value) -> record.get(name, key)
                         .filter(stored -> !stored.equals(value) && !isChangeConfirmed(key))
                         .ifPresent(stored -> {
-                            throw newSettingMismatch("the entities of " + name, key, stored, value);
+                            throw newSettingMismatch(record, "the entities of " + name, key, stored.replace("+", ""), value.replace("+", ""));
                         })));
         if (hasDurableKeys() && !isChangeConfirmed(CLUSTER_NAME)) {
             record.get(DURABLE_KEYS_SCOPE, CLUSTER_NAME)
                     .filter(stored -> !stored.equals(clusterName))
                     .filter(stored -> hasDurableLog(stored) && !hasDurableLog(clusterName))
                     .ifPresent(stored -> {
-                        throw newSettingMismatch("the durable keys", CLUSTER_NAME, stored, clusterName);
+                        throw newSettingMismatch(record, "the durable keys", CLUSTER_NAME, stored, clusterName);
                     });
         }
     }
@@ -365,7 +392,7 @@ public final class StoreChecks {
     /** Returns the settings that must keep their value while a type has stored data. */
     private Map<String, String> fixedSettings(TypeProtocol protocol) {
         SortedMap<String, String> values = new TreeMap<>();
-        values.put(SHARDS, Integer.toString(shards));
+        values.put(SHARDS, RecordedShards.toText(shards, separatorOf(protocol.name())));
         boolean isCassandra = EVENT_LOG.startsWith(config.getString("pekko.persistence.journal.plugin"));
         if (isCassandra && protocol.isEventSourced()) {
             values.put(EVENT_LOG, config.hasPath(EVENT_LOG) ? "its default" : "null");
@@ -374,14 +401,14 @@ public final class StoreChecks {
     }
 
     private StartupRejectedException newSettingMismatch(
-            String dataDescription, String key, String stored, String configured) {
+            SettingsRecord record, String dataDescription, String key, String stored, String configured) {
         String consequence = switch (key) {
-            case SHARDS -> "Reminders, unsent messages and remembered entities are found by their shard";
+            case SHARDS -> FOUND_BY_SHARD;
             case CLUSTER_NAME -> "Under another name, the cluster starts without those keys";
             default -> "Consumers miss the events that are stored while it is null";
         };
         String alternative = key.equals(SHARDS)
-                ? "To change the number, stop all nodes and run: " + reshardCommand()
+                ? "To change the number, stop all nodes and run: " + reshardCommand(record)
                 : "To accept that, add \"" + key + "\" to " + CHANGED_SETTINGS + " instead";
         return new StartupRejectedException(dataDescription + " were stored with " + key + " = " + stored
                 + ", but this node has " + configured + ". " + consequence + ". Set " + key + " to " + stored + ". "
@@ -393,7 +420,7 @@ public final class StoreChecks {
         ShardCountEvidence evidence = new ShardCountEvidence();
         for (String type : storedTypes.keySet()) {
             Optional<String> stored = record.get(type, SHARDS);
-            if (stored.equals(Optional.of(Integer.toString(shards)))) {
+            if (stored.equals(Optional.of(RecordedShards.toText(shards, separatorOf(type))))) {
                 continue;
             }
             // A new store looks the same as one that predates release contracts, and must not pay for a full scan.
@@ -405,13 +432,13 @@ public final class StoreChecks {
                 evidence.collectSamples(
                         scanner,
                         shardsToScan,
-                        shard -> scanner.readWakeupSchedule(type, shard).keySet());
+                        shard -> keysOf(record, type, scanner.readWakeupSchedule(type, shard).keySet()));
             }
             if (rememberedTypes.contains(type)) {
                 evidence.collectSamples(
                         scanner,
                         shardsToScan,
-                        shard -> scanner.readRememberedEntities(type, shard).ids());
+                        shard -> keysOf(record, type, scanner.readRememberedEntities(type, shard).ids()));
             }
         }
         if (evidence.isConsistentWith(shards)) {
@@ -436,7 +463,16 @@ public final class StoreChecks {
                         + SHARDS + " = " + stored + ", but this node has " + shards + " and would not find them. Set "
                         + SHARDS
                         + " to the number that the cluster had before. To change the number, stop all nodes and run: "
-                        + reshardCommand());
+                        + reshardCommand(record));
+    }
+
+    /** Returns the placement keys of listed entities. A version that records no settings has placed whole ids. */
+    private List<String> keysOf(SettingsRecord record, String type, Collection<String> ids) {
+        List<String> keys = ids.stream().map(id -> TypePlacement.keyOf(id, separatorOf(type))).toList();
+        if (record.get(type, SHARDS).isEmpty() && !keys.equals(List.copyOf(ids))) {
+            throw newSeparatorMismatch(record, type);
+        }
+        return keys;
     }
 
     private SettingsRecord withLocalTypes(SettingsRecord record) {
@@ -453,6 +489,7 @@ public final class StoreChecks {
                 Integer.toString(ProtocolRegistry.of(system).messageLimit().bytes());
         for (TypeProtocol type : storedTypes.values()) {
             next = next.with(type.name(), LARGEST_MESSAGE, limit);
+ next = RecordedShards.withSeparator(next, type.name(), separatorOf(type.name()));
             next = typesWithRetention.contains(type.name()) ? next.with(type.name(), DELETES_EVENTS, "yes") : next;
             for (Map.Entry<String, String> setting : fixedSettings(type).entrySet()) {
                 next = next.with(type.name(), setting.getKey(), setting.getValue());

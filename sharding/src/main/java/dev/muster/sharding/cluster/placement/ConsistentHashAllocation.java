@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.placement;
 
+import java.util.HashSet;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ShardingSettings;
@@ -150,19 +151,11 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         hostRegions.keySet().forEach(region -> regions.put(addressOf(region), region));
         List<PlacementMember> peers = targetMembers(state, regions.keySet());
         Map<String, ActorRef> homes = new TreeMap<>();
-        SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(hostRegions);
-        SortedSet<ShardId> unplanned = new TreeSet<>(shards);
-        balancing.plannedHosts(typeName, peers).forEach((shard, address) -> {
-            ActorRef region = regions.get(address);
-            Collection<ShardId> onTarget = hosted.get(address);
-            if (region != null && onTarget != null && unplanned.remove(shard)) {
-                homes.put(shard.toString(), region);
-                onTarget.add(shard);
-            }
-        });
+        balancing.placeTogether(PlacementRoles.typesPlacedWith(state.getMembers(), typeName), policy);
         placementFor(regions.keySet(), peers)
-                .ifPresent(placement -> policy.currentAllocation(placement, hosted, peers)
-                        .hostsFor(unplanned)
+                .map(placement -> new ShardLayout(placement, shardsByAddress(hostRegions), Set.of(), peers))
+                .ifPresent(layout -> balancing
+                        .hostsFor(typeName, shards, policy, layout)
                         .forEach((shard, address) -> homes.put(shard.toString(), regions.get(address))));
         return homes;
     }
@@ -179,6 +172,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         CurrentClusterState state = cluster.state();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, currentShardAllocations));
         List<PlacementMember> peers = hostingMembers(state, typeName, hosted.keySet());
+        balancing.placeTogether(PlacementRoles.typesPlacedWith(state.getMembers(), typeName), policy);
         List<String> evacuating = hostsToEvacuate(peers, hosted.keySet());
         evacuating.forEach(this::markEvacuated);
         long nowNanos = System.nanoTime();
@@ -270,12 +264,13 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         }));
     }
 
-    /** Filters out the regions of members that only coordinate the entity type and do not host it. */
+    /** Filters out the regions of members that only coordinate the entity type, or have another placement key. */
     private Map<ActorRef, IndexedSeq<String>> regionsOfHosts(
             CurrentClusterState state, Map<ActorRef, IndexedSeq<String>> allocations) {
         Set<String> nonHostAddresses = new TreeSet<>();
+        Set<Member> hosts = new HashSet<>(PlacementRoles.agreeingHosts(state.getMembers(), typeName));
         state.getMembers().forEach(member -> {
-            if (!TypeRoles.hostsType(member.getRoles(), typeName)) {
+            if (!hosts.contains(member)) {
                 nonHostAddresses.add(hostAndPort(member.address()));
             }
         });
@@ -310,12 +305,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
      */
     static List<PlacementMember> hostingMembers(CurrentClusterState state, String typeName, Set<String> registered) {
         Set<Member> unreachable = state.getUnreachable();
-        List<Member> members = new ArrayList<>();
-        state.getMembers().forEach(member -> {
-            if (TypeRoles.hostsType(member.getRoles(), typeName)) {
-                members.add(member);
-            }
-        });
+        List<Member> members = PlacementRoles.agreeingHosts(state.getMembers(), typeName);
         Optional<String> latestRelease = members.stream()
                 .filter(member -> isUp(member) && !unreachable.contains(member))
                 .filter(member -> registered.contains(hostAndPort(member.address())))

@@ -1,5 +1,8 @@
 package dev.muster.sharding.cluster.placement;
 
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +16,29 @@ public record LoadReport(
         List<ShardRate> shardsInUse, @Nullable BusiestEntity busiestEntity) {
     public LoadReport {
         shardsInUse = List.copyOf(shardsInUse);
+    }
+
+    /** Adds up the reports of one host on several types, as if their shards with equal numbers were one. */
+    static LoadReport sumOf(Collection<LoadReport> reports) {
+        Map<ShardId, Double> rates = new TreeMap<>();
+        reports.forEach(report -> report.shardsInUse.forEach(rate -> rates.merge(rate.shard(), rate.perSecond(), Double::sum)));
+        BusiestEntity busiest = null;
+        double busiestRate = 0;
+        for (LoadReport report : reports) {
+            BusiestEntity entity = report.busiestEntity;
+            for (ShardRate shard : report.shardsInUse) {
+                if (entity != null && shard.shard().equals(entity.shard())) {
+                    double rate = shard.perSecond() * entity.percentOfShard() / 100;
+                    if (rate > busiestRate) {
+                        busiestRate = rate;
+                        double percent = 100 * rate / rates.getOrDefault(entity.shard(), rate);
+                        busiest = new BusiestEntity(entity.id(), entity.shard(), (int) percent);
+                    }
+                }
+            }
+        }
+        return new LoadReport(
+                rates.entrySet().stream().map(rate -> new ShardRate(rate.getKey(), rate.getValue())).toList(), busiest);
     }
 
     /** The messages per second that a shard has received since the last report, estimated from samples. */

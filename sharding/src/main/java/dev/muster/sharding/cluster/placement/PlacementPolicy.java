@@ -129,7 +129,7 @@ public record PlacementPolicy(int shards, int maxConcurrentMoves) {
         return staying;
     }
 
-    private static boolean isMembershipStable(Set<String> registeredAddresses, Collection<PlacementMember> peers) {
+    static boolean isMembershipStable(Set<String> registeredAddresses, Collection<PlacementMember> peers) {
         Set<String> addresses =
                 peers.stream().map(PlacementMember::address).collect(Collectors.toCollection(TreeSet::new));
         return addresses.containsAll(registeredAddresses) && peers.stream().allMatch(PlacementPolicy::isEligible);

@@ -1,5 +1,10 @@
 package dev.muster.sharding.cluster.placement;
 
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
@@ -30,10 +35,14 @@ public final class ShardBalancing {
     private final long pollIntervalNanos;
     private final LoadBalancer loadBalancer;
 
+    /** By the name of a type, or of a group's types joined with {@code +}. */
     @GuardedBy("this")
     private final Map<String, CoordinatedType> types = new TreeMap<>();
 
+    /** An entity type, or a placement group that is balanced like one. */
     private static final class CoordinatedType {
+        private final SortedSet<String> names;
+        private final @Nullable PlacementGroup group;
         private final Rebalancer rebalancer;
         private List<PlacementMember> polledPeers = List.of();
         private long polledNanos;
@@ -42,7 +51,9 @@ public final class ShardBalancing {
 
         private boolean isSettled;
 
-        CoordinatedType(PlacementPolicy policy) {
+        CoordinatedType(SortedSet<String> names, PlacementPolicy policy) {
+            this.names = names;
+            group = names.size() > 1 ? new PlacementGroup(names) : null;
             rebalancer = new Rebalancer(policy);
         }
     }
@@ -75,18 +86,86 @@ public final class ShardBalancing {
     }
 
     public synchronized void onReport(String typeName, String address, LoadReport report) {
-        CoordinatedType type = types.get(typeName);
+        CoordinatedType type = find(typeName);
         if (type != null) {
-            type.rebalancer.onReport(address, report);
-            loadBalancer.onReport(typeName, address, report, System.nanoTime());
+            (type.group == null ? Optional.of(report) : type.group.addReport(typeName, address, report)).ifPresent(whole -> {
+                type.rebalancer.onReport(address, whole);
+                loadBalancer.onReport(nameOf(type.names), address, whole, System.nanoTime());
+            });
         }
+    }
+
+    /**
+     * Sets the types that are placed together, and discards the history of any that were grouped in another way.
+     *
+     * @param names a single type, or the types of a placement group
+     */
+    synchronized void placeTogether(SortedSet<String> names, PlacementPolicy policy) {
+        if (!types.containsKey(nameOf(names))) {
+            types.values().removeIf(type -> !Collections.disjoint(type.names, names));
+            types.put(nameOf(names), new CoordinatedType(names, policy));
+        }
+    }
+
+    private static String nameOf(SortedSet<String> names) {
+        return String.join("+", names);
+    }
+
+    @GuardedBy("this")
+    private @Nullable CoordinatedType find(String typeName) {
+        CoordinatedType alone = types.get(typeName);
+        return alone != null
+                ? alone
+                : types.values().stream().filter(type -> type.names.contains(typeName)).findAny().orElse(null);
+    }
+
+    /** Returns the host for each of the unassigned shards of a type. */
+    synchronized SortedMap<ShardId, String> hostsFor(
+            String typeName, SortedSet<ShardId> shards, PlacementPolicy policy, ShardLayout layout) {
+        CoordinatedType type = find(typeName);
+        if (type != null && type.group != null) {
+            return type.group.hostsFor(shards, policy, layout);
+        }
+        SortedMap<String, List<ShardId>> hosted = new TreeMap<>();
+        layout.shardsByHost().forEach((address, onHost) -> hosted.put(address, new ArrayList<>(onHost)));
+        SortedMap<ShardId, String> hosts = new TreeMap<>();
+        SortedSet<ShardId> unplanned = new TreeSet<>(shards);
+        plannedHosts(typeName, layout.peers()).forEach((shard, address) -> {
+            List<ShardId> onTarget = hosted.get(address);
+            if (onTarget != null && unplanned.remove(shard)) {
+                hosts.put(shard, address);
+                onTarget.add(shard);
+            }
+        });
+        hosts.putAll(policy.currentAllocation(layout.placement(), hosted, layout.peers()).hostsFor(unplanned));
+        return hosts;
     }
 
     /** Returns the shards of a type that should start moving now. Called at every rebalance interval. */
     synchronized SortedSet<ShardId> shardsToMove(String typeName, PlacementPolicy policy, ShardLayout layout) {
+        CoordinatedType type = find(typeName);
+        if (type == null) {
+            type = new CoordinatedType(new TreeSet<>(Set.of(typeName)), policy);
+            types.put(typeName, type);
+        }
+        PlacementGroup group = type.group;
+        if (group == null) {
+            return rebalance(type, layout);
+        }
+        ShardLayout merged = group.merge(typeName, layout).orElse(null);
+        if (merged == null) {
+            type.layout = null;
+            return new TreeSet<>();
+        }
+        SortedSet<ShardId> due = rebalance(type, merged);
+        group.reassign(due, type.rebalancer.plannedHosts(merged.peers()), policy, merged);
+        return group.shardsToMove(policy, layout);
+    }
+
+    @GuardedBy("this")
+    private SortedSet<ShardId> rebalance(CoordinatedType type, ShardLayout layout) {
         long nowNanos = System.nanoTime();
-        CoordinatedType type = types.computeIfAbsent(typeName, name -> new CoordinatedType(policy));
-        pollIfDue(typeName, type, layout, nowNanos);
+        pollIfDue(type, layout, nowNanos);
         SortedSet<ShardId> due = type.rebalancer.shardsToMove(layout, nowNanos);
         type.isSettled = due.isEmpty()
                 && layout.moving().isEmpty()
@@ -101,21 +180,24 @@ public final class ShardBalancing {
 
     /** Returns the cause of the moves that {@link #shardsToMove} has just returned, if there were any. */
     synchronized MoveCause moveCause(String typeName) {
-        CoordinatedType type = types.get(typeName);
+        CoordinatedType type = find(typeName);
         return type == null ? MoveCause.QUOTA : type.rebalancer.moveCause();
     }
 
     /** Excludes a type whose shards cannot move from load balancing, so that it does not hold up the others. */
     synchronized void suspend(String typeName) {
-        CoordinatedType type = types.get(typeName);
+        CoordinatedType type = find(typeName);
         if (type != null) {
             type.layout = null;
+            if (type.group != null) {
+                type.group.suspend(typeName);
+            }
         }
     }
 
     /** See {@link Rebalancer#plannedHosts}. */
     synchronized SortedMap<ShardId, String> plannedHosts(String typeName, List<PlacementMember> peers) {
-        CoordinatedType type = types.get(typeName);
+        CoordinatedType type = find(typeName);
         return type == null ? new TreeMap<>() : type.rebalancer.plannedHosts(peers);
     }
 
@@ -177,14 +259,14 @@ public final class ShardBalancing {
     }
 
     /** Also polls when the members change, because shards are then about to move. */
-    private void pollIfDue(String typeName, CoordinatedType type, ShardLayout layout, long nowNanos) {
+    private void pollIfDue(CoordinatedType type, ShardLayout layout, long nowNanos) {
         boolean isDue = !layout.peers().equals(type.polledPeers) || nowNanos - type.polledNanos >= pollIntervalNanos;
         if (isDue) {
             type.polledPeers = layout.peers();
             type.polledNanos = nowNanos;
             for (PlacementHost host : layout.placement().hosts()) {
                 if (!layout.shardsOn(host.address()).isEmpty()) {
-                    requestReport.accept(host.address(), typeName);
+                    type.names.forEach(name -> requestReport.accept(host.address(), name));
                 }
             }
         }

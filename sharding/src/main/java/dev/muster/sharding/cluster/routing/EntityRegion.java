@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.AskTimeout;
@@ -61,7 +62,7 @@ public final class EntityRegion implements EntityGateway {
     private final EntityTypeContext typeContext;
     private final boolean isHosting;
     private final LocalEntities entities;
-    private final ShardMessageExtractor extractor;
+    private final TypePlacement placement;
     private final List<ShardRouter> routers;
     private final HeldMessages.Counts heldMessageCounts;
     private final OnDemandTimer locateRetryTimer;
@@ -92,7 +93,7 @@ public final class EntityRegion implements EntityGateway {
                 node.lease()::isValid,
                 node.self().address(),
                 DeclaredQueries.of(node.system()).namesOf(typeContext.typeName()));
-        this.extractor = new ShardMessageExtractor(settings.shards());
+        this.placement = node.placementOf(typeContext.typeName());
         this.hotKeys = new HotKeysTracker(settings.shards());
         this.heldMessageCounts = new HeldMessages.Counts(typeContext.settings().heldMessages());
         this.locateRetryTimer = new OnDemandTimer(
@@ -267,7 +268,7 @@ public final class EntityRegion implements EntityGateway {
 
     /** Returns the router of the entity's shard. */
     ShardRouter router(String entityId) {
-        return router(extractor.shardOf(entityId));
+        return router(placement.shardOf(entityId, routers.size()));
     }
 
     ShardRouter router(ShardId shard) {
@@ -341,7 +342,7 @@ public final class EntityRegion implements EntityGateway {
         if (hasNoHost()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        String shard = extractor.shardOf(id).toString();
+        String shard = placement.shardOf(id, routers.size()).toString();
         return queryShardLocations()
                 .thenApply(owners -> Optional.ofNullable(owners.get(shard))
                         .map(location -> ConsistentHashAllocation.hostAndPort(location.address())));

@@ -83,8 +83,10 @@ final class ShardControlActor extends AbstractActorWithTimers {
     public Receive createReceive() {
         return receiveBuilder()
                 .match(ShardLocated.class, located -> {
-                    deferredLocations.add(located);
+                    if (node.sharesShardsWith(located.owner(), located.type())) {
+                        deferredLocations.add(located);
                     openRoutes();
+                    }
                 })
                 .matchEquals(RemovalFinished.INSTANCE, finished -> {
                     pendingRemovals--;

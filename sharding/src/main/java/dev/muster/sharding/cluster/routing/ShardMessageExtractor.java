@@ -16,9 +16,7 @@ final class ShardMessageExtractor implements ShardRegion.MessageExtractor {
         this.shards = shards;
     }
 
-    ShardId shardOf(String entityId) {
-        return ShardId.of(entityId, shards);
-    }
+    
 
     @Override
     public @Nullable String entityId(Object message) {

@@ -171,9 +171,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     public Receive createReceive() {
         return receiveBuilder()
                 .match(
-                        LocateShard.class,
-                        locate -> applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt())))
-                .match(GateOpened.class, opened -> startHosting())
+                        LocateShard.class, locate -> node.sharesShardsWith(locate.from(), typeName), locate -> applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt())))
+                .match(LocateShard.class, ignored -> {})
+ .match(GateOpened.class, opened -> startHosting())
                 .match(LeaseGranted.class, leaseGranted -> applyOutputs(ownership.onLeaseGranted()))
                 .match(Prepare.class, this::prepareHandOff)
                 .match(PrepareToLeave.class, this::prepareToLeave)

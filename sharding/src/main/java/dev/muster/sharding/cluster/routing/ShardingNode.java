@@ -1,5 +1,9 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.cluster.placement.PlacementRoles;
+import dev.muster.sharding.cluster.placement.TypePlacement;
+import org.slf4j.Logger;
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.NodeLease;
@@ -69,6 +73,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     /** How often a message of a hand-off is repeated until it is answered, because a broken connection may lose it. */
     static final Duration HAND_OFF_REPEAT_INTERVAL = Duration.ofMillis(500);
 
+    private static final Logger LOG = OneLineLogger.of(ShardingNode.class);
     private static final String KEEP_ROLLBACK_KEY = "muster.keep-rollback";
     private static final String RETIRED_TYPES_KEY = "muster.retired-types";
 
@@ -87,6 +92,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
 
     private final boolean keepsRollback;
     private final Set<String> retiredTypes;
+    private final Set<String> typesWithOtherKey = ConcurrentHashMap.newKeySet();
     private final Observers observers;
     private final AtomicLong lastEpoch = new AtomicLong();
     private final ShardBalancing balancing;
@@ -154,6 +160,27 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
      */
     public void coordinateUnhostedTypes(ShardingSettings settings) {
         UnhostedTypesActor.start(this, settings);
+    }
+
+    /** Returns the placement that this node advertises for an entity type. */
+    public TypePlacement placementOf(String typeName) {
+        return PlacementRoles.placementOf(cluster.getSelfRoles(), typeName);
+    }
+
+    /**
+     * Returns whether a member maps the ids of a type to the same shards as this node. If not, no route opens between
+     * them, because a request would start a second instance of its entity.
+     */
+    boolean sharesShardsWith(NodeId member, String typeName) {
+        Set<String> roles = member.equals(self) ? cluster.getSelfRoles() : rolesOf(member);
+        String own = placementOf(typeName).separator();
+        String other = PlacementRoles.placementOf(roles, typeName).separator();
+        if (!own.equals(other) && !roles.isEmpty() && typesWithOtherKey.add(typeName)) {
+            LOG.warn(
+                    "This node places [{}] by {}, but [{}] by {}. Requests between them time out until both have the same @PlacementKey",
+                    typeName, TypePlacement.describe(own), member.address(), TypePlacement.describe(other));
+        }
+        return own.equals(other);
     }
 
     public NodeId self() {

@@ -38,7 +38,7 @@ class ShardListsTest {
         }
 
         ShardLists.read(scanner, ShardLists.Kind.REMEMBERED_ENTITIES, TYPE, SHARDS)
-                .redistribute(store, SHARDS, () -> {});
+                .redistribute(store, SHARDS, "", () -> {});
 
         for (String id : List.of("plain", "marked", "back")) {
             StoreScanner.RememberedList list =
