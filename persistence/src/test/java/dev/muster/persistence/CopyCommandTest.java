@@ -468,7 +468,7 @@ class CopyCommandTest {
     }
 
     private PostgresqlSettings settings() {
-        return new PostgresqlSettings(url, "", "", null, schema, true, true, Duration.ofSeconds(60));
+        return new PostgresqlSettings(url, "", "", null, schema, true, true, Duration.ofSeconds(60), 7);
     }
 
     private void createTables() throws SQLException {

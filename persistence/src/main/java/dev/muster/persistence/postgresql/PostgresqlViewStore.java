@@ -86,7 +86,8 @@ public final class PostgresqlViewStore implements ViewStore {
                 ViewSchema.DEFAULT.name(),
                 config.getBoolean("create-schema"),
                 config.getBoolean("require-durable-commits"),
-                TIME_LIMIT.plusSeconds(1));
+                TIME_LIMIT.plusSeconds(1),
+                PostgresqlSettings.MIN_CONNECTIONS);
         NodeThreads threads = NodeThreads.of(system);
         BorrowingViewConnections connections = new BorrowingViewConnections(settings, dataSource, threads);
         system.classicSystem().registerOnTermination(connections::close);

@@ -54,6 +54,6 @@ class PostgresqlLoginTest {
     }
 
     private static PostgresqlSettings settings(String url, String user, String password) {
-        return new PostgresqlSettings(url, user, password, null, "muster", true, true, Duration.ofSeconds(30));
+        return new PostgresqlSettings(url, user, password, null, "muster", true, true, Duration.ofSeconds(30), 7);
     }
 }

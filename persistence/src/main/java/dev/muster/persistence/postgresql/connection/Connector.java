@@ -21,6 +21,7 @@ import org.postgresql.PGConnection;
 /** Opens connections, and refuses servers on which the store's guarantees would not hold. */
 public final class Connector {
     private static final int MIN_SERVER_VERSION = 150_000;
+    private static final int MAX_PING_SECONDS = 3;
     private static final String CANNOT_CONNECT = "08001";
 
     private static final Pattern SEVERAL_HOSTS = Pattern.compile("(jdbc:postgresql://)([^/?]+,[^/?]+)(/.*)");
@@ -61,6 +62,15 @@ public final class Connector {
     /** Opens a connection for {@link Transaction}, which does not depend on the server's {@code synchronous_commit}. */
     static Connection openForSession(PostgresqlSettings settings) throws SQLException {
         return open(settings, false);
+    }
+
+    /** Repeats the checks of {@link #openForSession}. A server that has frozen does not cost a whole timeout. */
+    static void checkAgain(Connection connection, PostgresqlSettings settings) throws SQLException {
+        if (!connection.isValid(
+                Math.min(MAX_PING_SECONDS, (int) settings.timeout().toSeconds()))) {
+            throw new SQLException("the connection is broken", CANNOT_CONNECT);
+        }
+        requireSuitableServer(connection, settings, false);
     }
 
     /**
@@ -116,7 +126,8 @@ public final class Connector {
 
     /** Ranks the failures of several hosts, so that a standby or a stopped server does not hide the real cause. */
     private static int relevanceOf(SQLException failure) {
-        if (!SqlErrors.isTransient(failure) || WAITING_FOR_STANDBY.equals(failure.getMessage())) {
+        if (!SqlErrors.isTransient(failure)
+ || SqlErrors.stateOf(failure).equals(SqlErrors.TOO_MANY_CONNECTIONS) || WAITING_FOR_STANDBY.equals(failure.getMessage())) {
             return 2;
         }
         return SqlErrors.NOT_PRIMARY.equals(failure.getMessage()) ? 1 : 0;

@@ -4,6 +4,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.postgresql.connection.SharedConnections.Use;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -18,7 +19,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * A node's connections to PostgreSQL, each with a thread of its own. They form five groups, so that a flood of one kind
- * of work cannot delay another. Two more groups start when views first need them. Thread safe.
+ * A node's access to PostgreSQL. Each kind of work has a queue with threads of its own, so that a flood of one kind
+ * cannot starve another, and the threads take turns on the {@link SharedConnections}. The threads of views start when
+ * they are first needed. Thread safe.
  *
  * <p>Every new connection must lead to the same store and find all writes that this node has seen acknowledged; see
  * {@link WriteCounter}. Once writes are known to be lost, every request fails, because the node's entities and its view
@@ -43,6 +44,7 @@ public final class Database implements AutoCloseable {
 
     private final PostgresqlSettings settings;
     private final Runnable onUnknownOutcome;
+    private final SharedConnections connections;
     private final List<RequestQueue> queues = new ArrayList<>();
     private final List<Worker> workers = new ArrayList<>();
     private final RequestQueue writes;
@@ -54,7 +56,6 @@ public final class Database implements AutoCloseable {
     private final RequestQueue viewWrites;
     private final RequestQueue viewQueries;
     private final AtomicBoolean hasStartedViewWorkers = new AtomicBoolean();
-    private final AtomicLong timeouts = new AtomicLong();
     private final AtomicReference<@Nullable StoreFault> loss = new AtomicReference<>();
     private final CompletableFuture<StoreFault> writesLost = new CompletableFuture<>();
     private final AtomicReference<PostgresqlSchema.@Nullable StoreRow> storeRow = new AtomicReference<>();
@@ -76,14 +77,15 @@ public final class Database implements AutoCloseable {
         this.threads = threads;
         this.timer = threads.newElasticPool(threads.named("muster-postgresql-timer"), 1);
         this.onUnknownOutcome = onUnknownOutcome;
-        this.writes = addGroup("writer", 2);
-        this.fences = addGroup("recovery", 1);
-        this.reads = addGroup("reader", 2);
-        this.cleanup = addGroup("cleanup", 1);
-        this.control = addGroup("control", 1);
+        this.connections = new SharedConnections(this, settings, threads);
+        this.writes = addGroup("writer", Use.ENTITIES, 2);
+        this.fences = addGroup("recovery", Use.ENTITIES, 1);
+        this.reads = addGroup("reader", Use.ENTITIES, 2);
+        this.cleanup = addGroup("cleanup", Use.ENTITIES, 1);
+        this.control = addGroup("control", Use.CONTROL, 1);
         this.controlWorker = workers.get(workers.size() - 1);
-        this.viewWrites = addGroup("view-writer", 1);
-        this.viewQueries = addGroup("view-reader", 2);
+        this.viewWrites = addGroup("view-writer", Use.VIEWS, 1);
+        this.viewQueries = addGroup("view-reader", Use.VIEWS, 2);
     }
 
     /**
@@ -94,7 +96,7 @@ public final class Database implements AutoCloseable {
     public static Database open(PostgresqlSettings settings, NodeThreads threads, Runnable onUnknownOutcome) {
         Database database = new Database(settings, threads, onUnknownOutcome);
         database.workers.stream()
-                .filter(worker -> !database.servesViews(worker))
+                .filter(worker -> !worker.servesViews())
                 .forEach(worker -> worker.thread().start());
         database.expireRequests();
         new Housekeeping(database).scheduleRound();
@@ -115,7 +117,7 @@ public final class Database implements AutoCloseable {
         return reads;
     }
 
-    /** Snapshots and deletions. They share one connection, so that a deletion does not overtake an earlier save. */
+    /** Snapshots and deletions. They share one thread, so that a deletion does not overtake an earlier save. */
     public RequestQueue cleanup() {
         return cleanup;
     }
@@ -138,25 +140,22 @@ public final class Database implements AutoCloseable {
     private void startViewWorkers() {
         if (!hasStartedViewWorkers.get() && hasStartedViewWorkers.compareAndSet(false, true)) {
             workers.stream()
-                    .filter(this::servesViews)
+                    .filter(Worker::servesViews)
                     .forEach(worker -> worker.thread().start());
         }
     }
 
-    private boolean servesViews(Worker worker) {
-        return worker.queue() == viewWrites || worker.queue() == viewQueries;
-    }
-
-    /** Returns what currently keeps the store from working, if anything. Entities work without the views' connections. */
+    /** Returns what currently keeps the store from working, if anything. The failures of views do not count. */
     public Optional<StoreFault> fault() {
         StoreFault lost = loss.get();
         return lost != null
                 ? Optional.of(lost)
                 : workers.stream()
-                        .filter(worker -> !servesViews(worker))
+                        .filter(worker -> !worker.servesViews())
                         .map(Worker::fault)
                         .filter(Objects::nonNull)
                         .findFirst()
+                        .or(connections::fault)
                         .or(health::fault);
     }
 
@@ -190,7 +189,8 @@ public final class Database implements AutoCloseable {
         }
         abandonRequests(request -> true, this::closedMessage);
         workers.forEach(worker -> worker.abortIfStuck(System.nanoTime(), Duration.ZERO));
-        workers.forEach(worker -> worker.thread().interrupt()); // Ends a wait for a pool's connection.
+        connections.close();
+        workers.forEach(worker -> worker.thread().interrupt());
         timer.shutdown();
     }
 
@@ -216,34 +216,45 @@ public final class Database implements AutoCloseable {
     }
 
     List<WriteCounter.Count> acknowledgedWrites() {
-        return workers.stream()
-                .map(worker -> worker.counter().lastAcknowledged())
-                .filter(Objects::nonNull)
-                .toList();
+        return connections.acknowledgedWrites();
+    }
+
+    SharedConnections connections() {
+        return connections;
     }
 
     Session openSession(WriteCounter counter) throws SQLException {
         Connection connection = Connector.openForSession(settings);
         try {
-            // Only the first connection may create the tables. If they vanish later, this is the wrong database.
-            PostgresqlSchema.StoreRow found = PostgresqlSchema.open(
-                    connection, settings.schema(), settings.createsSchema() && storeRow.get() == null);
-            StartupCheck.requireCompleteCopy(found);
-            storeRow.compareAndSet(null, found);
-            if (!found.identity().equals(storeRow().identity())) {
-                throw SqlErrors.unsuitable(
-                        "the schema " + settings.schema()
-                                + " now holds another store than the one that this node started with; restore that one, or restart all nodes");
-            }
-            upgrader.onConnected(connection);
             Session session =
                     new Session(connection, this, counter, Connector.allowsNamedStatements(connection, settings));
-            requireAcknowledgedWrites(session);
+            requireSameStore(session);
             return session;
-        } catch (SQLException | RuntimeException unusable) {
+        } catch (SQLException | RuntimeException | Error unusable) {
             Connector.discard(connection);
             throw unusable;
         }
+    }
+
+    /** Subjects an open connection to all checks of a new one. */
+    void checkAgain(Session session) throws SQLException {
+        Connector.checkAgain(session.connection(), settings);
+        requireSameStore(session);
+    }
+
+    private void requireSameStore(Session session) throws SQLException {
+        // Only the first connection may create the tables. If they vanish later, this is the wrong database.
+        PostgresqlSchema.StoreRow found = PostgresqlSchema.open(
+                session.connection(), settings.schema(), settings.createsSchema() && storeRow.get() == null);
+        StartupCheck.requireCompleteCopy(found);
+        storeRow.compareAndSet(null, found);
+        if (!found.identity().equals(storeRow().identity())) {
+            throw SqlErrors.unsuitable(
+                    "the schema " + settings.schema()
+                            + " now holds another store than the one that this node started with; restore that one, or restart all nodes");
+        }
+        upgrader.onConnected(session.connection());
+        requireAcknowledgedWrites(session);
     }
 
     /** This is the only place that establishes a loss, because only here the server is known to hold the same store. */
@@ -255,10 +266,12 @@ public final class Database implements AutoCloseable {
             if (!SqlErrors.stateOf(error).equals(SqlErrors.WRITES_MISSING)) {
                 throw error;
             }
-            // A thread that has moved on meanwhile may have removed the row that was checked.
-            throw writerIds.equals(acknowledgedWriterIds())
-                    ? new SQLException(error.getMessage(), SqlErrors.WRITES_LOST, error)
-                    : SqlErrors.unconfirmedLoss(error);
+            // A connection that has moved on meanwhile may have removed the row that was checked.
+            if (!writerIds.equals(acknowledgedWriterIds())) {
+                throw SqlErrors.unconfirmedLoss(error);
+            }
+            onWritesLost(session);
+            throw new SQLException(error.getMessage(), SqlErrors.WRITES_LOST, error);
         }
     }
 
@@ -268,20 +281,6 @@ public final class Database implements AutoCloseable {
 
     WriteHealth health() {
         return health;
-    }
-
-    boolean hasConnectedSibling(Worker worker) {
-        return workers.stream()
-                .anyMatch(other -> other != worker && other.queue() == worker.queue() && other.isConnected());
-    }
-
-    /** Returns how often the server has failed to respond in time. */
-    long timeouts() {
-        return timeouts.get();
-    }
-
-    void onTimeout() {
-        timeouts.incrementAndGet();
     }
 
     void countUnknownOutcomes(long writeCount) {
@@ -308,7 +307,7 @@ public final class Database implements AutoCloseable {
     /**
      * Fails all requests, and records the loss before the node stops, so that a supervisor's restart cannot hide it.
      */
-    void onWritesLost() {
+    private void onWritesLost(Session session) {
         String message = SqlErrors.describeLoss(settings);
         StoreFault found = new StoreFault(StoreFault.Kind.DAMAGED, message);
         boolean isFirst = loss.compareAndSet(null, found);
@@ -316,15 +315,14 @@ public final class Database implements AutoCloseable {
         abandonRequests(request -> true, () -> message);
         if (isFirst) {
             LOG.error("{}", message);
-            recordLoss();
+            recordLoss(session);
             writesLost.complete(found);
         }
     }
 
     @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the node must stop in any case.
-    private void recordLoss() {
-        try (Connection connection = Connector.openForSession(settings)) {
-            Session session = new Session(connection, this, new WriteCounter(), false);
+    private void recordLoss(Session session) {
+        try {
             session.query("SELECT muster.record_loss(?, ?)", session.withAcknowledgedWrites(), row -> {});
         } catch (SQLException | RuntimeException failed) {
             LOG.error(
@@ -334,11 +332,11 @@ public final class Database implements AutoCloseable {
         }
     }
 
-    private RequestQueue addGroup(String name, int connections) {
+    private RequestQueue addGroup(String name, Use use, int workerCount) {
         RequestQueue queue = new RequestQueue(settings);
         queues.add(queue);
-        for (int i = 1; i <= connections; i++) {
-            workers.add(new Worker(this, threads, queue, name + "-" + i));
+        for (int i = 1; i <= workerCount; i++) {
+            workers.add(new Worker(this, threads, queue, use, name + "-" + i));
         }
         return queue;
     }
@@ -351,6 +349,7 @@ public final class Database implements AutoCloseable {
         workers.forEach(
                 worker -> worker.abortIfStuck(nowNanos, settings.timeout().plusSeconds(1)));
         controlWorker.abortIfStuck(nowNanos, MAX_CONTROL_WAIT);
+        connections.tick();
         onFaultChanged();
     }
 
@@ -364,6 +363,7 @@ public final class Database implements AutoCloseable {
 
     private void failExpired(List<Request<?, ?>> expired) {
         Optional<StoreFault> current = fault();
+        Optional<String> shortage = connections.describeShortage();
         Map<String, IllegalStateException> causes = new HashMap<>();
         for (Request<?, ?> request : expired) {
             Obstacle obstacle = request.obstacle();
@@ -376,6 +376,7 @@ public final class Database implements AutoCloseable {
                                 ? viewFault()
                                 : Optional.empty())
                         .map(StoreFault::sentence)
+                        .or(() -> shortage)
                         .orElseGet(() -> settings.describe() + " did not respond within "
                                 + settings.timeout().toSeconds()
                                 + " s; check the server's load and its synchronous standby");
@@ -386,7 +387,7 @@ public final class Database implements AutoCloseable {
 
     private Optional<StoreFault> viewFault() {
         return workers.stream()
-                .filter(this::servesViews)
+                .filter(Worker::servesViews)
                 .map(Worker::fault)
                 .filter(Objects::nonNull)
                 .findFirst();

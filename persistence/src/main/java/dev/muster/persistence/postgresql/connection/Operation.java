@@ -25,7 +25,7 @@ public interface Operation<A, R> {
 
     /**
      * Returns a key, or null for none. A request does not overtake an earlier one of this operation with an equal key,
-     * even if that one has to be sent again. This holds only in a group with one connection.
+     * even if that one has to be sent again. This holds only in a queue with one worker.
      */
     default @Nullable Object orderKey(A argument) {
         return null;

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The settings under {@code muster.persistence.postgresql}, which {@code reference.conf} describes.
  *
  * @param dataSource the source of connections, or null to connect to {@code url}
+ * @param connections the most connections that the node holds at a time
  */
 public record PostgresqlSettings(
         String url,
@@ -21,9 +22,14 @@ public record PostgresqlSettings(
         String schema,
         boolean createsSchema,
         boolean requiresDurableCommits,
-        Duration timeout) {
+        Duration timeout,
+        int connections) {
     public static final String ROOT = "muster.persistence.postgresql";
 
+    /** One for the cluster record, and two so that a slow query of a view does not block the entities. */
+    public static final int MIN_CONNECTIONS = 3;
+
+    private static final int MAX_CONNECTIONS = 7;
     private static final Pattern URL = Pattern.compile("jdbc:postgresql:([^?@;=\\s]*)(?:\\?.*)?");
 
     /**
@@ -51,6 +57,9 @@ public record PostgresqlSettings(
             throw new IllegalArgumentException(
                     ROOT + ".timeout must be 1 s to 60 s, was " + timeout.toMillis() + " ms");
         }
+        if (connections < MIN_CONNECTIONS || connections > MAX_CONNECTIONS) {
+            throw invalidConnections(connections);
+        }
     }
 
     /**
@@ -69,10 +78,25 @@ public record PostgresqlSettings(
                     own.getString("schema"),
                     own.getBoolean("create-schema"),
                     own.getBoolean("require-durable-commits"),
-                    own.getDuration("timeout"));
+                    own.getDuration("timeout"),
+                    readConnections(own));
         } catch (ConfigException unreadable) {
             throw new IllegalArgumentException(String.valueOf(unreadable.getMessage()), unreadable);
         }
+    }
+
+    /** {@link Config#getInt} would cut off a fraction. */
+    private static int readConnections(Config own) {
+        String text = own.getString("connections").strip();
+        if (!text.matches("\\d{1,9}")) {
+            throw invalidConnections(text);
+        }
+        return Integer.parseInt(text);
+    }
+
+    private static IllegalArgumentException invalidConnections(Object value) {
+        return new IllegalArgumentException(ROOT + ".connections must be a whole number from " + MIN_CONNECTIONS
+                + " to " + MAX_CONNECTIONS + ", was " + value);
     }
 
     /** Names the database for messages, without credentials or other parameters. */

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that wait for a group of connections. Thread safe.
+ * The requests that wait for a group of workers. Thread safe.
  *
  * <p>Each operation, and each kind of task, has a lane. A free {@link Worker} takes all queued requests of one lane, so
  * batches grow with the load and a lone request waits for no timer. Lanes take turns. A lane whose table is locked is

@@ -80,7 +80,7 @@ final class SchemaUpgrader {
         }
     }
 
-    /** Polls on the connection that is always open, but attempts on one where a wait cannot delay the cluster. */
+    /** Polls in the control queue, but attempts in one where a wait cannot delay the cluster. */
     private void poll() {
         PostgresqlSettings settings = database.settings();
         var unused = database.control()

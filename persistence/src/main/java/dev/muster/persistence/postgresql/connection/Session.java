@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One thread's connection. Every call is one round trip and one {@link Transaction} on the primary. A pooler may
+ * A connection, which one thread uses at a time. Every call is one round trip and one {@link Transaction} on the primary. A pooler may
  * sit in between, so only a direct connection leaves state in the server's session: the named statements of its writes and views.
  * SQL is written for the schema {@code muster}.
  */
@@ -91,7 +91,7 @@ public final class Session {
         count(sql, arguments, handler);
     }
 
-    /** Prepends the two arguments of {@code check_writes} for all threads of this node. */
+    /** Prepends the two arguments of {@code check_writes} for all connections of this node. */
     public List<Object> withAcknowledgedWrites(Object... arguments) {
         List<WriteCounter.Count> counts = database.acknowledgedWrites();
         List<Object> all = new ArrayList<>();

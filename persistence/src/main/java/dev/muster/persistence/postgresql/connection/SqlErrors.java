@@ -20,6 +20,9 @@ public final class SqlErrors {
     /** Thrown on the client if the server or the schema must be changed before the store can use it. */
     private static final String UNSUITABLE = "MU003";
 
+    /** The server, the database or the role has reached its limit. */
+    static final String TOO_MANY_CONNECTIONS = "53300";
+
     static final String NOT_PRIMARY = "the server is a standby or read-only; connect to the primary";
 
     private static final String READ_ONLY = "25006";
@@ -102,6 +105,12 @@ public final class SqlErrors {
             case INSUFFICIENT_PRIVILEGE ->
                 "; the user needs CONNECT on the database, USAGE on the schema " + settings.schema()
                         + ", SELECT, INSERT, UPDATE and DELETE on its tables, and EXECUTE on its functions";
+            case TOO_MANY_CONNECTIONS ->
+                "; each node needs up to " + settings.connections()
+                        + " connections, so raise max_connections or the CONNECTION LIMIT of the role or database, "
+                        + (settings.connections() > PostgresqlSettings.MIN_CONNECTIONS
+                                ? "or lower " + PostgresqlSettings.ROOT + ".connections on all nodes"
+                                : "or close other clients");
             case DISK_FULL -> "; free space on the server";
             case UNIQUE_VIOLATION ->
                 String.valueOf(error.getMessage()).matches("(?s).*\\b(entity|pending)_pkey\\b.*")
@@ -134,7 +143,7 @@ public final class SqlErrors {
         return new SQLException(reason, UNSUITABLE);
     }
 
-    /** Returns an error that makes the worker replace its connection, which confirms or refutes the loss. */
+    /** Returns an error that makes the worker give up its connection. The check of the next one confirms or refutes the loss. */
     static SQLException unconfirmedLoss(SQLException missing) {
         return new SQLException("the server appears to lack acknowledged writes", "08000", missing);
     }

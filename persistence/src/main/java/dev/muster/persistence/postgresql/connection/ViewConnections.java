@@ -49,7 +49,7 @@ public interface ViewConnections {
         return first + ";" + Transaction.MARKER + second;
     }
 
-    /** Returns the connections of a store. Views have their own, so that they cannot delay the entities. */
+    /** Returns the connections of a store. Views have their own queues, so that they cannot starve the entities. */
     static ViewConnections of(Database database) {
         return new ViewConnections() {
             @Override

@@ -15,12 +15,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread with one connection, which it opens on demand and gives up when it has been idle for a minute.
+ * A thread that serves one queue, and borrows one of the {@link SharedConnections} for each attempt.
  *
- * <p>If the connection fails, the worker sends the same batch on a new one until the requests expire, so a short outage
+ * <p>If the connection fails, the worker sends the same batch on another one until the requests expire, so a short outage
  * or a failover reaches no caller. It never cancels a statement, because canceling a commit that waits for a standby
  * would make it look successful. It abandons the connection instead.
  *
@@ -29,36 +31,34 @@ import org.jspecify.annotations.Nullable;
  */
 final class Worker {
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration MAX_IDLE = Duration.ofMinutes(1);
+    private static final Duration IDLE_WAIT = Duration.ofMinutes(1);
     private static final Duration LOCKED_TABLE_PAUSE = Duration.ofMillis(250);
     private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(25), Duration.ofMillis(500));
 
     private final NodeThreads threads;
     private final Database database;
     private final RequestQueue queue;
-    private final WriteCounter counter = new WriteCounter();
+    private final SharedConnections connections;
+    private final SharedConnections.Use use;
     private final Thread thread;
 
-    private volatile @Nullable Session session;
+    private volatile SharedConnections.@Nullable Slot borrowed;
     private volatile List<? extends Request<?, ?>> currentBatch = List.of();
     private volatile @Nullable StoreFault fault;
 
     /** When the running statement was sent, or null if none is running. */
     private volatile @Nullable Long sentNanos;
 
-    /** When the running attempt to connect began, or null if there is none. */
-    private volatile @Nullable Long connectingSinceNanos;
-
-    private volatile long timeoutsBeforeSession;
-    private long lastUsedNanos;
     private int consecutiveFailures;
 
     /** A statement that had no effect, with the obstacle if it can be repeated. */
     private record Rollback(SQLException error, @Nullable Obstacle obstacle) {}
 
-    Worker(Database database, NodeThreads threads, RequestQueue queue, String name) {
+    Worker(Database database, NodeThreads threads, RequestQueue queue, SharedConnections.Use use, String name) {
         this.database = database;
         this.queue = queue;
+        this.connections = database.connections();
+        this.use = use;
         this.threads = threads;
         this.thread = threads.newThread("muster-postgresql-" + name, this::serveUntilClosed);
     }
@@ -67,42 +67,14 @@ final class Worker {
         return thread;
     }
 
-    WriteCounter counter() {
-        return counter;
+    boolean servesViews() {
+        return use == SharedConnections.Use.VIEWS;
     }
 
-    RequestQueue queue() {
-        return queue;
-    }
-
-    boolean isConnected() {
-        return session != null && fault == null && timeoutsBeforeSession == database.timeouts();
-    }
-
-    /** Returns why this worker has no connection, unless another one is doing its work. */
+    /** Returns why this worker's attempts fail, if they do. */
     @Nullable
     StoreFault fault() {
-        if (database.hasConnectedSibling(this)) {
-            return null;
-        }
-        Long since = connectingSinceNanos;
-        StoreFault last = fault;
-        // Nothing limits how long a DataSource blocks.
-        return last == null
-                        && since != null
-                        && System.nanoTime() - since
-                                > database.settings().timeout().toNanos()
-                ? connectionTimeout(database.settings())
-                : last;
-    }
-
-    private static StoreFault connectionTimeout(PostgresqlSettings settings) {
-        String remedy = settings.dataSource() == null
-                ? ""
-                : "; check that the server is up and that the pool has seven connections for this node alone, or ten with views";
-        return new StoreFault(
-                StoreFault.Kind.UNAVAILABLE,
-                "Cannot use " + settings.describe() + ": timed out waiting for a connection" + remedy);
+        return fault;
     }
 
     List<? extends Request<?, ?>> currentBatch() {
@@ -115,7 +87,8 @@ final class Worker {
      */
     void abortIfStuck(long nowNanos, Duration limit) {
         Long sent = sentNanos;
-        Session stuck = session;
+        SharedConnections.Slot slot = borrowed;
+        Session stuck = slot == null ? null : slot.session();
         if (sent != null && stuck != null && nowNanos - sent >= limit.toNanos()) {
             sentNanos = null;
             threads.newThread(thread.getName() + "-abort", () -> Connector.discard(stuck.connection()))
@@ -124,22 +97,13 @@ final class Worker {
     }
 
     private void serveUntilClosed() {
-        try {
-            List<Request<?, ?>> batch;
-            while ((batch = queue.take(fault == null ? MAX_IDLE : PROBE_INTERVAL)) != null) {
-                if (!batch.isEmpty() && !isConnected() && database.hasConnectedSibling(this)) {
-                    queue.putBack(batch);
-                    connectWithoutBatch();
-                } else if (!batch.isEmpty()) {
-                    serve(batch.get(0).operation(), batch);
-                } else if (fault != null) {
-                    probe();
-                } else if (System.nanoTime() - lastUsedNanos >= MAX_IDLE.toNanos()) {
-                    releaseConnection();
-                }
+        List<Request<?, ?>> batch;
+        while ((batch = queue.take(fault == null ? IDLE_WAIT : PROBE_INTERVAL)) != null) {
+            if (!batch.isEmpty()) {
+                serve(batch.get(0).operation(), batch);
+            } else if (fault != null) {
+                probe();
             }
-        } finally {
-            releaseConnection();
         }
     }
 
@@ -152,8 +116,8 @@ final class Worker {
             discardConnection();
             batch.forEach(request -> request.abandon(unexpected));
         } finally {
+            giveBackConnection();
             currentBatch = List.of();
-            lastUsedNanos = System.nanoTime();
         }
     }
 
@@ -165,6 +129,7 @@ final class Worker {
         while (!parts.isEmpty()) {
             List<Request<A, R>> part = deferFollowers(parts.pop(), deferred);
             Rollback rollback = execute(operation, part, deferred);
+            giveBackConnection();
             if (rollback == null) {
                 continue;
             }
@@ -209,10 +174,14 @@ final class Worker {
     private <A, R> @Nullable Rollback execute(
             Operation<A, R> operation, List<Request<A, R>> batch, List<Request<A, R>> deferred)
             throws InterruptedException {
-        while (!batch.stream().allMatch(Request::isAbandoned)) {
+        BooleanSupplier isWanted = () -> !batch.stream().allMatch(Request::isAbandoned);
+        while (isWanted.getAsBoolean()) {
             List<Request<A, R>> sent = List.of();
             try {
-                Session open = getOrOpenSession();
+                Session open = borrowConnection(isWanted);
+                if (open == null) {
+                    return null;
+                }
                 sent = batch.stream().filter(Request::tryStartAttempt).toList();
                 return sent.isEmpty() ? null : send(open, operation, sent, deferred);
             } catch (SQLException error) {
@@ -256,6 +225,7 @@ final class Worker {
         } finally {
             sentNanos = null;
         }
+        giveBackConnection(); // Before the callers' callbacks run.
         onSuccess();
         database.health().onSucceeded(sent.get(0));
         for (Request<A, R> request : sent) {
@@ -292,26 +262,6 @@ final class Worker {
         }
     }
 
-    /** Connects while another worker serves the queue, because the server or the pool may have no connection left. */
-    @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the thread must survive.
-    private void connectWithoutBatch() {
-        try {
-            try {
-                getOrOpenSession();
-                onSuccess();
-                lastUsedNanos = System.nanoTime();
-            } catch (SQLException error) {
-                onFailure(error, false);
-                backOff();
-            } catch (RuntimeException | Error unexpected) {
-                consecutiveFailures++;
-                backOff();
-            }
-        } catch (InterruptedException ignored) {
-            // Only closing the queue ends a worker.
-        }
-    }
-
     private void backOff() throws InterruptedException {
         TimeUnit.NANOSECONDS.sleep(BACKOFF.jitteredNanos(
                 consecutiveFailures, ThreadLocalRandom.current().nextDouble()));
@@ -321,8 +271,13 @@ final class Worker {
     @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the thread must survive.
     private void probe() {
         try {
-            getOrOpenSession().write("SELECT muster.count_write(?, ?)", List.of(), row -> {});
-            onSuccess();
+            Session open = borrowConnection(() -> !database.isClosed());
+            if (open != null) {
+                sentNanos = System.nanoTime();
+                open.write("SELECT muster.count_write(?, ?)", List.of(), row -> {});
+                giveBackConnection();
+                onSuccess();
+            }
         } catch (SQLException error) {
             discardConnection();
             onFailure(
@@ -345,55 +300,32 @@ final class Worker {
 
     private void onFailure(SQLException error, boolean isFault) {
         consecutiveFailures++;
-        if (error.getCause() instanceof SocketTimeoutException) {
-            database.onTimeout();
-        }
-        if (SqlErrors.stateOf(error).equals(SqlErrors.WRITES_LOST)) {
-            database.onWritesLost();
-        } else if (isFault) {
+        if (isFault) {
             fault = SqlErrors.toFault(database.settings(), error);
             database.onFaultChanged();
         }
     }
 
-    private Session getOrOpenSession() throws SQLException {
-        // If the server has frozen, each idle connection would otherwise cost its next request a whole timeout.
-        if (session != null && timeoutsBeforeSession != database.timeouts()) {
-            discardConnection();
-        }
-        Session open = session;
-        if (open == null) {
-            connectingSinceNanos = System.nanoTime();
-            try {
-                open = database.openSession(counter);
-            } finally {
-                connectingSinceNanos = null;
-            }
-            timeoutsBeforeSession = database.timeouts();
-            session = open;
-        }
-        return open;
+    private @Nullable Session borrowConnection(BooleanSupplier isWanted) throws SQLException {
+        SharedConnections.Slot slot = connections.borrow(use, isWanted);
+        borrowed = slot;
+        return slot == null ? null : slot.session();
+    }
+
+    private void giveBackConnection() {
+        endBorrowing(connections::giveBack);
     }
 
     private void discardConnection() {
-        Session broken = session;
-        session = null;
-        sentNanos = null;
-        counter.abandonRow();
-        if (broken != null) {
-            Connector.discard(broken.connection());
-        }
+        endBorrowing(connections::discard);
     }
 
-    private void releaseConnection() {
-        Session idle = session;
-        if (idle != null) {
-            try {
-                idle.connection().close();
-                session = null;
-            } catch (SQLException | RuntimeException broken) {
-                discardConnection();
-            }
+    private void endBorrowing(Consumer<SharedConnections.Slot> ending) {
+        SharedConnections.Slot slot = borrowed;
+        sentNanos = null;
+        borrowed = null;
+        if (slot != null) {
+            ending.accept(slot);
         }
     }
 }

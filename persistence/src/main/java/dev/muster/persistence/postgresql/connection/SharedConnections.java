@@ -1,0 +1,421 @@
+package dev.muster.persistence.postgresql.connection;
+
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.threads.NodeThreads;
+import dev.muster.persistence.StoreFault;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * All connections of a node, which its {@link Worker}s borrow for one attempt at a time. Thread safe.
+ *
+ * <p>The rules count the connections that are open, so a low limit and a full server are the same case:
+ *
+ * <ul>
+ *   <li>Control work goes first, and the other work leaves one connection free for it, unless there is only one.
+ *   <li>The other workers are served in the order in which they asked, so a flood in one queue cannot starve another.
+ *   <li>Views, whose queries may take seconds, get at most half of the remaining connections, and never the only one.
+ * </ul>
+ *
+ * <p>Connections are opened on separate threads, so a worker takes whichever is ready first. A failure to connect
+ * reaches the workers only if the node has no connection at all.
+ *
+ * <p>A full server may not give back a connection that the node has closed. Two therefore stay open while the node is
+ * idle, and when one fails, the others are checked instead of replaced.
+ */
+final class SharedConnections {
+    private static final Logger LOG = OneLineLogger.of(SharedConnections.class);
+    private static final Duration MAX_IDLE = Duration.ofMinutes(1);
+    private static final Duration CONNECT_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration WAIT_INTERVAL = Duration.ofMillis(250);
+    private static final int MIN_KEPT = 2;
+
+    /** The kind of work for which a connection is borrowed. */
+    enum Use {
+        CONTROL,
+        ENTITIES,
+        VIEWS
+    }
+
+    /** The place of one connection. The pool's lock guards its fields, and orders the threads that use its counter. */
+    static final class Slot {
+        private final WriteCounter counter = new WriteCounter();
+        private volatile @Nullable Session session;
+        private @Nullable Use borrowedFor;
+
+        /** The thread that is opening, checking or closing the connection. */
+        private @Nullable Thread maintainer;
+
+        private boolean needsCheck;
+
+        /** When the slot was last returned, or when its maintainer started. */
+        private long sinceNanos;
+
+        @Nullable
+        Session session() {
+            return session;
+        }
+
+        private boolean isOpen() {
+            return session != null && maintainer == null;
+        }
+
+        private boolean isIdle() {
+            return isOpen() && borrowedFor == null;
+        }
+
+        private boolean isConnecting() {
+            return session == null && maintainer != null;
+        }
+
+        private boolean isOlderThan(Duration age) {
+            return System.nanoTime() - sinceNanos >= age.toNanos();
+        }
+    }
+
+    private record Waiter(Use use, CompletableFuture<Slot> grant) {}
+
+    private final Database database;
+    private final PostgresqlSettings settings;
+    private final NodeThreads threads;
+    private final List<Slot> slots;
+
+    @GuardedBy("this")
+    private final Deque<Waiter> waiters = new ArrayDeque<>();
+
+    /** Why the last attempt to add a connection to the open ones failed, or null if an attempt has succeeded since. */
+    @GuardedBy("this")
+    private @Nullable String refusal;
+
+    @GuardedBy("this")
+    private long refusedNanos = System.nanoTime() - CONNECT_INTERVAL.toNanos();
+
+    /** A command that only reads or changes the cluster record needs no second connection. */
+    @GuardedBy("this")
+    private boolean hasServedEntities;
+
+    @GuardedBy("this")
+    private boolean isClosed;
+
+    SharedConnections(Database database, PostgresqlSettings settings, NodeThreads threads) {
+        this.database = database;
+        this.settings = settings;
+        this.threads = threads;
+        this.slots = Stream.generate(Slot::new).limit(settings.connections()).toList();
+    }
+
+    /**
+     * Waits for a connection, which the caller passes to {@link #giveBack} or {@link #discard}.
+     *
+     * @return null if the connection is no longer wanted
+     * @throws SQLException if the node has no connection and has failed to open one
+     */
+    @Nullable
+    Slot borrow(Use use, BooleanSupplier isWanted) throws SQLException {
+        Waiter waiter = new Waiter(use, new CompletableFuture<>());
+        synchronized (this) {
+            if (use == Use.CONTROL) {
+                waiters.addFirst(waiter);
+            } else {
+                waiters.addLast(waiter);
+                hasServedEntities = true;
+            }
+            dispatch();
+        }
+        while (true) {
+            try {
+                return waiter.grant().get(WAIT_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+            } catch (ExecutionException failed) {
+                throw (SQLException) Objects.requireNonNull(failed.getCause());
+            } catch (InterruptedException | TimeoutException stillWaiting) {
+                // A callback may have set the interrupt flag, so only the condition ends the wait.
+                if (!isWanted.getAsBoolean() && withdraw(waiter)) {
+                    return null;
+                }
+            }
+        }
+    }
+
+    synchronized void giveBack(Slot slot) {
+        if (slot.borrowedFor == Use.VIEWS) {
+            // Other work waits for one slow query at most, and not for one of each view worker.
+            List<Waiter> views =
+                    waiters.stream().filter(waiter -> waiter.use() == Use.VIEWS).toList();
+            waiters.removeAll(views);
+            waiters.addAll(views);
+        }
+        slot.borrowedFor = null;
+        slot.sinceNanos = System.nanoTime();
+        dispatch();
+    }
+
+    /**
+     * Abandons a connection that has failed. The cause may affect the others too: each would cost a request a whole
+     * timeout if the server has frozen, and none may be used if it has lost writes.
+     */
+    void discard(Slot slot) {
+        synchronized (this) {
+            slots.forEach(other -> other.needsCheck = true);
+        }
+        try {
+            abort(slot);
+        } finally {
+            giveBack(slot);
+        }
+    }
+
+    /** Closes or checks idle connections, and repeats attempts to connect. Must be called regularly. */
+    synchronized void tick() {
+        for (int i = slots.size() - 1; i >= 0; i--) {
+            Slot slot = slots.get(i);
+            if (slot.isIdle() && slot.isOlderThan(MAX_IDLE)) {
+                if (count(Slot::isOpen) > MIN_KEPT) {
+                    maintain(slot, () -> close(slot));
+                } else {
+                    slot.needsCheck = true; // This also keeps a firewall from dropping it.
+                }
+            }
+        }
+        dispatch();
+    }
+
+    /** Closes each connection as soon as it is free, and ends the waits for a data source. */
+    synchronized void close() {
+        isClosed = true;
+        slots.stream().map(slot -> slot.maintainer).filter(Objects::nonNull).forEach(Thread::interrupt);
+        dispatch();
+    }
+
+    List<WriteCounter.Count> acknowledgedWrites() {
+        return slots.stream()
+                .map(slot -> slot.counter.lastAcknowledged())
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Returns a fault if the node has no connection and an attempt hangs. Nothing limits how long a DataSource blocks. */
+    synchronized Optional<StoreFault> fault() {
+        return hasConnection()
+                ? Optional.empty()
+                : describeHangingAttempt().map(reason -> new StoreFault(StoreFault.Kind.UNAVAILABLE, reason));
+    }
+
+    /** Returns why the node has fewer connections than it currently needs, if it does. */
+    synchronized Optional<String> describeShortage() {
+        boolean isRecent = System.nanoTime() - refusedNanos < settings.timeout().toNanos();
+        return Optional.ofNullable(isRecent ? refusal : null).or(this::describeHangingAttempt);
+    }
+
+    private Optional<String> describeHangingAttempt() {
+        if (count(slot -> slot.isConnecting() && slot.isOlderThan(settings.timeout())) == 0) {
+            return Optional.empty();
+        }
+        String remedy = settings.dataSource() == null
+                ? ""
+                : "; check that the server is up and that the pool has " + settings.connections()
+                        + " connections for this node alone";
+        return Optional.of("Cannot use " + settings.describe() + ": timed out waiting for a connection" + remedy);
+    }
+
+    private synchronized boolean withdraw(Waiter waiter) {
+        return waiters.remove(waiter);
+    }
+
+    @GuardedBy("this")
+    private void dispatch() {
+        if (isClosed) {
+            failWaiters(new SQLException(database.closedMessage()));
+            slots.stream().filter(Slot::isIdle).forEach(slot -> maintain(slot, () -> close(slot)));
+            return;
+        }
+        for (Slot slot : slots) {
+            if (slot.needsCheck && slot.isIdle()) {
+                maintain(slot, () -> check(slot));
+            }
+        }
+        for (Iterator<Waiter> waiting = waiters.iterator(); waiting.hasNext(); ) {
+            Waiter waiter = waiting.next();
+            Slot slot = mayBorrow(waiter.use()) ? findIdle(waiter.use()) : null;
+            if (slot != null) {
+                waiting.remove();
+                slot.borrowedFor = waiter.use();
+                waiter.grant().complete(slot);
+            }
+        }
+        for (Slot slot : slots) {
+            if (slot.session == null && slot.maintainer == null && slot.borrowedFor == null && shouldConnect()) {
+                maintain(slot, () -> connect(slot));
+            }
+        }
+    }
+
+    private boolean mayBorrow(Use use) {
+        int shared = count(Slot::isOpen) - 1;
+        boolean isWithinShare = countBorrowed(Use.ENTITIES) + countBorrowed(Use.VIEWS) < Math.max(1, shared);
+        return switch (use) {
+            case CONTROL -> true;
+            case ENTITIES -> isWithinShare;
+            case VIEWS -> isWithinShare && shared > 0 && countBorrowed(Use.VIEWS) < Math.max(1, shared / 2);
+        };
+    }
+
+    /** Control work prefers the first connection and other work the next ones, so that the last ones fall idle. */
+    private @Nullable Slot findIdle(Use use) {
+        Slot first = null;
+        for (Slot slot : slots) {
+            if (first == null && slot.isOpen() && use != Use.CONTROL) {
+                first = slot;
+            } else if (slot.isIdle()) {
+                return slot;
+            }
+        }
+        return first != null && first.isIdle() ? first : null;
+    }
+
+    @GuardedBy("this")
+    private boolean shouldConnect() {
+        if (!hasConnection()) {
+            // The workers back off between failures. A further attempt starts only if the earlier ones are slow.
+            return !waiters.isEmpty() && count(slot -> slot.isConnecting() && !slot.isOlderThan(CONNECT_INTERVAL)) == 0;
+        }
+        int connecting = count(Slot::isConnecting);
+        if (System.nanoTime() - refusedNanos < CONNECT_INTERVAL.toNanos() || (refusal != null && connecting > 0)) {
+            return false;
+        }
+        int views = countWorkers(Use.VIEWS);
+        int needed = Math.max(1 + countWorkers(Use.ENTITIES) + views, views > 1 ? 1 + 2 * views : 0);
+        return count(Slot::isOpen) + connecting < Math.max(needed, hasServedEntities ? MIN_KEPT : 0);
+    }
+
+    /** Runs a step that may block on a thread of its own, which has the slot to itself. */
+    private void maintain(Slot slot, Runnable step) {
+        Thread thread = threads.newThread("muster-postgresql-connector", () -> {
+            try {
+                step.run();
+            } finally {
+                onMaintained(slot);
+            }
+        });
+        thread.start();
+        slot.maintainer = thread;
+        slot.needsCheck = false;
+        slot.sinceNanos = System.nanoTime();
+    }
+
+    private synchronized void onMaintained(Slot slot) {
+        slot.maintainer = null;
+        dispatch();
+    }
+
+    @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the workers must get a result.
+    private void connect(Slot slot) {
+        try {
+            onConnected(slot, database.openSession(slot.counter));
+        } catch (SQLException failed) {
+            onConnectFailed(failed);
+        } catch (RuntimeException | Error unexpected) {
+            onConnectFailed(new SQLException("opening a connection failed with " + unexpected, unexpected));
+        }
+    }
+
+    private synchronized void onConnected(Slot slot, Session session) {
+        slot.session = session;
+        if (refusal != null) {
+            refusal = null;
+            LOG.info("{} accepts further connections again", settings.describe());
+        }
+    }
+
+    private synchronized void onConnectFailed(SQLException failure) {
+        if (!hasConnection()) {
+            failWaiters(failure);
+            return;
+        }
+        String reason = SqlErrors.describe(settings, failure);
+        int open = count(Slot::isOpen);
+        // If all others are being checked, this may be an outage, which the workers report.
+        if (refusal == null && open > 0 && !isClosed) {
+            LOG.warn(
+                    "Failed to open a further connection, so the node shares the {} that it has and retries. {}",
+                    open,
+                    reason);
+        }
+        refusal = refusal != null || open > 0 ? reason : null;
+        refusedNanos = System.nanoTime();
+    }
+
+    @SuppressWarnings("CatchingUnchecked") // The connection may be user code.
+    private void check(Slot slot) {
+        try {
+            database.checkAgain(Objects.requireNonNull(slot.session));
+        } catch (SQLException | RuntimeException | Error unusable) {
+            abort(slot);
+        }
+    }
+
+    private static void close(Slot slot) {
+        try {
+            Objects.requireNonNull(slot.session).connection().close();
+            slot.session = null;
+        } catch (SQLException | RuntimeException broken) {
+            abort(slot);
+        }
+    }
+
+    private static void abort(Slot slot) {
+        Session broken = slot.session;
+        slot.session = null;
+        slot.counter.abandonRow();
+        if (broken != null) {
+            Connector.discard(broken.connection());
+        }
+    }
+
+    @GuardedBy("this")
+    private void failWaiters(SQLException failure) {
+        waiters.forEach(waiter -> waiter.grant().completeExceptionally(failure));
+        waiters.clear();
+    }
+
+    private boolean hasConnection() {
+        return count(slot -> slot.session != null) > 0;
+    }
+
+    /** Counts the workers that have a connection or wait for one. */
+    @GuardedBy("this")
+    private int countWorkers(Use use) {
+        int workers = countBorrowed(use);
+        for (Waiter waiter : waiters) {
+            workers += waiter.use() == use ? 1 : 0;
+        }
+        return workers;
+    }
+
+    private int countBorrowed(Use use) {
+        return count(slot -> slot.borrowedFor == use);
+    }
+
+    private int count(Predicate<Slot> condition) {
+        int matches = 0;
+        for (Slot slot : slots) {
+            matches += condition.test(slot) ? 1 : 0;
+        }
+        return matches;
+    }
+}
