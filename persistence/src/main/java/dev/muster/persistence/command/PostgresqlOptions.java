@@ -28,7 +28,7 @@ public final class PostgresqlOptions {
             """;
 
     private static final List<String> KEYS =
-            List.of("url", "user", "password", "schema", "require-durable-commits", "timeout");
+            List.of("url", "user", "password", "schema", "require-durable-commits", "timeout", "connections");
 
     /** Held in a field, because a logger that is garbage collected loses its level. */
     private static final Logger DRIVER_LOG = Logger.getLogger("org.postgresql");

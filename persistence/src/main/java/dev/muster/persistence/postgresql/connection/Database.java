@@ -216,18 +216,20 @@ public final class Database implements AutoCloseable {
     }
 
     List<WriteCounter.Count> acknowledgedWrites() {
-        return connections.acknowledgedWrites();
+        return workers.stream()
+                .map(worker -> worker.counter().lastAcknowledged())
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     SharedConnections connections() {
         return connections;
     }
 
-    Session openSession(WriteCounter counter) throws SQLException {
+    Session openSession() throws SQLException {
         Connection connection = Connector.openForSession(settings);
         try {
-            Session session =
-                    new Session(connection, this, counter, Connector.allowsNamedStatements(connection, settings));
+            Session session = new Session(connection, this, Connector.allowsNamedStatements(connection, settings));
             requireSameStore(session);
             return session;
         } catch (SQLException | RuntimeException | Error unusable) {
@@ -261,12 +263,12 @@ public final class Database implements AutoCloseable {
     private void requireAcknowledgedWrites(Session session) throws SQLException {
         List<Long> writerIds = acknowledgedWriterIds();
         try {
-            session.query("SELECT muster.check_writes(?, ?)", session.withAcknowledgedWrites(), row -> {});
+            session.checkAcknowledgedWrites();
         } catch (SQLException error) {
             if (!SqlErrors.stateOf(error).equals(SqlErrors.WRITES_MISSING)) {
                 throw error;
             }
-            // A connection that has moved on meanwhile may have removed the row that was checked.
+            // A thread that has moved on meanwhile may have removed the row that was checked.
             if (!writerIds.equals(acknowledgedWriterIds())) {
                 throw SqlErrors.unconfirmedLoss(error);
             }

@@ -37,11 +37,20 @@ public final class Session {
         T map(ResultSet row) throws SQLException;
     }
 
-    Session(Connection connection, Database database, WriteCounter counter, boolean namesWrites) {
+    Session(Connection connection, Database database, boolean namesWrites) {
+        this(connection, database, new WriteCounter(), new Transaction(connection, database.settings(), namesWrites));
+    }
+
+    private Session(Connection connection, Database database, WriteCounter counter, Transaction transaction) {
         this.connection = connection;
         this.database = database;
         this.counter = counter;
-        this.transaction = new Transaction(connection, database.settings(), namesWrites);
+        this.transaction = transaction;
+    }
+
+    /** Returns a session on the same connection for the thread that owns a counter. */
+    Session countedBy(WriteCounter threadCounter) {
+        return new Session(connection, database, threadCounter, transaction);
     }
 
     /** Runs a statement whose loss need not be detected. */
@@ -80,6 +89,10 @@ public final class Session {
     public void write(String sql, List<?> arguments, RowHandler handler) throws SQLException {
         if (counter.needsNewRow()) {
             WriteCounter.Count previous = counter.lastAcknowledged();
+            if (previous == null) {
+                // The thread has no count of its own yet, and a pooler may have replaced the server.
+                checkAcknowledgedWrites();
+            }
             counter.abandonRow();
             count(
                     START_WRITER,
@@ -91,7 +104,7 @@ public final class Session {
         count(sql, arguments, handler);
     }
 
-    /** Prepends the two arguments of {@code check_writes} for all connections of this node. */
+    /** Prepends the two arguments of {@code check_writes} for all threads of this node. */
     public List<Object> withAcknowledgedWrites(Object... arguments) {
         List<WriteCounter.Count> counts = database.acknowledgedWrites();
         List<Object> all = new ArrayList<>();
@@ -108,6 +121,10 @@ public final class Session {
     /** Returns whether the functions and tables of schema version 2 exist. */
     public boolean isSchemaUpgraded() {
         return database.isSchemaUpgraded();
+    }
+
+    void checkAcknowledgedWrites() throws SQLException {
+        query("SELECT muster.check_writes(?, ?)", withAcknowledgedWrites(), row -> {});
     }
 
     Connection connection() {

@@ -53,9 +53,8 @@ final class SharedConnections {
         VIEWS
     }
 
-    /** The place of one connection. The pool's lock guards its fields, and orders the threads that use its counter. */
+    /** The place of one connection. The outer lock guards its fields, except that the thread that has the slot sets its session. */
     static final class Slot {
-        private final WriteCounter counter = new WriteCounter();
         private volatile @Nullable Session session;
         private @Nullable Use borrowedFor;
 
@@ -202,13 +201,6 @@ final class SharedConnections {
         dispatch();
     }
 
-    List<WriteCounter.Count> acknowledgedWrites() {
-        return slots.stream()
-                .map(slot -> slot.counter.lastAcknowledged())
-                .filter(Objects::nonNull)
-                .toList();
-    }
-
     /** Returns a fault if the node has no connection and an attempt hangs. Nothing limits how long a DataSource blocks. */
     synchronized Optional<StoreFault> fault() {
         return hasConnection()
@@ -326,7 +318,7 @@ final class SharedConnections {
     @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the workers must get a result.
     private void connect(Slot slot) {
         try {
-            onConnected(slot, database.openSession(slot.counter));
+            onConnected(slot, database.openSession());
         } catch (SQLException failed) {
             onConnectFailed(failed);
         } catch (RuntimeException | Error unexpected) {
@@ -381,7 +373,6 @@ final class SharedConnections {
     private static void abort(Slot slot) {
         Session broken = slot.session;
         slot.session = null;
-        slot.counter.abandonRow();
         if (broken != null) {
             Connector.discard(broken.connection());
         }

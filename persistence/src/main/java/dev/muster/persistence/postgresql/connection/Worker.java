@@ -40,6 +40,7 @@ final class Worker {
     private final RequestQueue queue;
     private final SharedConnections connections;
     private final SharedConnections.Use use;
+    private final WriteCounter counter = new WriteCounter();
     private final Thread thread;
 
     private volatile SharedConnections.@Nullable Slot borrowed;
@@ -65,6 +66,10 @@ final class Worker {
 
     Thread thread() {
         return thread;
+    }
+
+    WriteCounter counter() {
+        return counter;
     }
 
     boolean servesViews() {
@@ -309,7 +314,7 @@ final class Worker {
     private @Nullable Session borrowConnection(BooleanSupplier isWanted) throws SQLException {
         SharedConnections.Slot slot = connections.borrow(use, isWanted);
         borrowed = slot;
-        return slot == null ? null : slot.session();
+        return slot == null ? null : Objects.requireNonNull(slot.session()).countedBy(counter);
     }
 
     private void giveBackConnection() {
@@ -317,6 +322,7 @@ final class Worker {
     }
 
     private void discardConnection() {
+        counter.abandonRow();
         endBorrowing(connections::discard);
     }
 

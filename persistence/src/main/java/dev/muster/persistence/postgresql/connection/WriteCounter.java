@@ -4,14 +4,17 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the transactions of one connection and its replacements, in step with a row of the {@code writer} table.
+ * Counts the transactions of one thread, in step with a row of the {@code writer} table.
  *
- * <p>A standby receives commits in order. A server that has each counter's last acknowledged transaction therefore has
+ * <p>A standby receives commits in order. A server that has each thread's last acknowledged transaction therefore has
  * everything that this node was ever promised, and one that lacks it has lost writes. Neither the timeline nor the
  * system identifier could prove that.
  *
+ * <p>A thread whose connection has failed moves on to a new row, which also keeps the abandoned transaction from taking
+ * effect later. The counter therefore belongs to the thread, and not to the connection that it has borrowed.
+ *
  * <p>While a transaction with an old snapshot is open, the server keeps every version of a row, and each update has to
- * walk over them. A counter therefore moves on to a new row regularly. It then removes the row before the previous one,
+ * walk over them. A thread therefore moves on to a new row regularly. It then removes the row before the previous one,
  * but not the previous one itself, which remains its only evidence if the move is never acknowledged.
  */
 final class WriteCounter {
@@ -37,12 +40,12 @@ final class WriteCounter {
     private boolean needsNewRow;
     private long obsoleteWriterId;
 
-    /** Returns whether the next transaction must call {@code start_writer}. Only the borrowing thread calls this. */
+    /** Returns whether the next transaction must call {@code start_writer}. Only the owning thread calls this. */
     boolean needsNewRow() {
         return needsNewRow || lastAcknowledged() == null;
     }
 
-    /** Returns the count for the next transaction. Only the borrowing thread calls this. */
+    /** Returns the count for the next transaction. Only the owning thread calls this. */
     Count next() {
         Count last = acknowledged;
         return last == null || needsNewRow
@@ -59,7 +62,7 @@ final class WriteCounter {
         needsNewRow = count.writes() >= MAX_WRITES_PER_ROW;
     }
 
-    /** Returns the row that was in use before the acknowledged one, or 0. Only the borrowing thread calls this. */
+    /** Returns the row that was in use before the acknowledged one, or 0. Only the owning thread calls this. */
     long obsoleteWriterId() {
         return obsoleteWriterId;
     }
