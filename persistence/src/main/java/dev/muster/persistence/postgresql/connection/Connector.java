@@ -127,7 +127,8 @@ public final class Connector {
     /** Ranks the failures of several hosts, so that a standby or a stopped server does not hide the real cause. */
     private static int relevanceOf(SQLException failure) {
         if (!SqlErrors.isTransient(failure)
- || SqlErrors.stateOf(failure).equals(SqlErrors.TOO_MANY_CONNECTIONS) || WAITING_FOR_STANDBY.equals(failure.getMessage())) {
+                || SqlErrors.stateOf(failure).equals(SqlErrors.TOO_MANY_CONNECTIONS)
+                || WAITING_FOR_STANDBY.equals(failure.getMessage())) {
             return 2;
         }
         return SqlErrors.NOT_PRIMARY.equals(failure.getMessage()) ? 1 : 0;
