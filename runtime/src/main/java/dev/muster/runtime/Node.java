@@ -715,9 +715,9 @@ public final class Node implements ReplicatedData, AutoCloseable {
          * Like {@link #postgresql(String)}, but takes connections from a data source, and ignores the configured URL
          * and credentials.
          *
-         * <p>The node holds up to {@code muster.persistence.postgresql.connections} connections, seven by default. Do
-         * not share a small pool with code that keeps a connection while it waits for an entity. The node never closes
-         * the data source; close it after the node.
+         * <p>The node holds up to {@code muster.persistence.postgresql.connections} connections: by default seven, or
+         * ten with views. Do not share a small pool with code that keeps a connection while it waits for an entity. The
+         * node never closes the data source; close it after the node.
          *
          * @param dataSource supplies connections of the official PostgreSQL driver to the primary server
          */

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * Makes the PostgreSQL store of an actor system take its connections from a {@link DataSource} instead of
  * {@code muster.persistence.postgresql.url}. Pass it in the system's {@code ActorSystemSetup}.
  *
- * <p>The store holds up to {@code muster.persistence.postgresql.connections} connections, seven by default.
- * Do not share a small pool with code that
- * keeps a connection while it waits for an entity, and close the pool only after the actor system has terminated.
+ * <p>The store holds up to {@code muster.persistence.postgresql.connections} connections: by default seven, or ten
+ * with views. Do not share a small pool with code that keeps a connection while it waits for an entity, and close the
+ * pool only after the actor system has terminated.
  */
 public final class PostgresqlSetup extends Setup {
     private final DataSource dataSource;

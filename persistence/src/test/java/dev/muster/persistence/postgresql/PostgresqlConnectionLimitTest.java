@@ -42,13 +42,13 @@ class PostgresqlConnectionLimitTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"2", "8", "-3", "3.5", "many"})
+    @ValueSource(strings = {"2", "11", "-3", "3.5", "many"})
     void an_invalid_limit_is_refused(String value) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> PostgresqlSettings.from(
                         StoreClient.config("jdbc:postgresql://localhost/shop", "connections = " + value), null))
                 .withMessage(
-                        "muster.persistence.postgresql.connections must be a whole number from 3 to 7, was " + value);
+                        "muster.persistence.postgresql.connections must be a whole number from 3 to 10, was " + value);
     }
 
     @Test

@@ -230,7 +230,7 @@ class PostgresqlConnectionTest {
             failureOf(node.store.states().readRevision("A|1"));
             eventually().until(() -> node.fault().isPresent());
 
-            assertThat(node.fault().orElseThrow().sentence()).contains("the pool has 7 connections");
+            assertThat(node.fault().orElseThrow().sentence()).contains("the pool has 10 connections");
         }
     }
 

@@ -29,7 +29,8 @@ public record PostgresqlSettings(
     /** One for the cluster record, and two so that a slow query of a view does not block the entities. */
     public static final int MIN_CONNECTIONS = 3;
 
-    private static final int MAX_CONNECTIONS = 7;
+    /** One for each thread, of which views have three. */
+    private static final int MAX_CONNECTIONS = 10;
     private static final Pattern URL = Pattern.compile("jdbc:postgresql:([^?@;=\\s]*)(?:\\?.*)?");
 
     /**
