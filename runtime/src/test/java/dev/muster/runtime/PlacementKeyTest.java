@@ -1,11 +1,18 @@
 package dev.muster.runtime;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.PlacementKey;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.Wire;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,23 +21,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-
-import dev.muster.sharding.Entity;
-import dev.muster.sharding.Request;
-import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 
 /** Related entities on real nodes. */
 @Tag("real-time")
 class PlacementKeyTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);
-    private static final List<String> SITES = IntStream.range(0, 60).mapToObj(number -> "site" + number).toList();
+    private static final List<String> SITES =
+            IntStream.range(0, 60).mapToObj(number -> "site" + number).toList();
 
     private final List<Node> nodes = new ArrayList<>();
 
@@ -90,16 +91,23 @@ class PlacementKeyTest {
     @Test
     @Tag("slow")
     void a_move_for_load_takes_the_whole_group_along() {
-        Map<String, Object> settings = Map.of("muster.load-balancing.interval", "5 s", "muster.load-balancing.min-rate", 50);
+        Map<String, Object> settings =
+                Map.of("muster.load-balancing.interval", "5 s", "muster.load-balancing.min-rate", 50);
         Node first = start(sites(settings));
         start(sites(settings));
         awaitTogetherOn(2);
-        await().atMost(PATIENCE).until(() -> NodeAccess.sharding(first).localShards().values().stream().allMatch(count -> count == 8));
+        await().atMost(PATIENCE)
+                .until(() -> NodeAccess.sharding(first).localShards().values().stream()
+                        .allMatch(count -> count == 8));
         NodeId overloaded = first.self().node();
-        List<String> busy = SITES.stream().filter(site -> ownerOf(Device.class, site).equals(overloaded)).toList();
+        List<String> busy = SITES.stream()
+                .filter(site -> ownerOf(Device.class, site).equals(overloaded))
+                .toList();
 
         await().atMost(PATIENCE).pollInterval(Duration.ofMillis(20)).until(() -> {
-            busy.forEach(site -> IntStream.range(0, 5).forEach(number -> first.entity(Device.class, site + "/" + number).await(new Device.Ping())));
+            busy.forEach(site -> IntStream.range(0, 5)
+                    .forEach(number ->
+                            first.entity(Device.class, site + "/" + number).await(new Device.Ping())));
             return busy.stream().anyMatch(site -> !ownerOf(Gateway.class, site).equals(overloaded));
         });
 
@@ -112,10 +120,12 @@ class PlacementKeyTest {
         Node host = start(cluster().entity(Device.class, Device::new, PATIENT));
 
         for (Node.Builder other : List.of(
-                cluster().entity(UnkeyedDevice.class, UnkeyedDevice::new), cluster().calls(UnkeyedDevice.class, UnkeyedDevice::new))) {
+                cluster().entity(UnkeyedDevice.class, UnkeyedDevice::new),
+                cluster().calls(UnkeyedDevice.class, UnkeyedDevice::new))) {
             assertThatThrownBy(() -> start(other))
                     .isInstanceOf(StartFailure.class)
-                    .hasMessageContaining("places Device by the part of the id before '/', but this node by the whole id");
+                    .hasMessageContaining(
+                            "places Device by the part of the id before '/', but this node by the whole id");
         }
 
         host.entity(Device.class, "a/1").await(new Device.Ping());
@@ -125,13 +135,16 @@ class PlacementKeyTest {
     void a_caller_with_another_key_starts_no_second_instance() {
         start(cluster().entity(Gateway.class, Gateway::new));
         Node caller = start(cluster().calls(UnkeyedDevice.class, UnkeyedDevice::new));
- Node host = start(cluster().entity(Device.class, Device::new, PATIENT));
+        Node host = start(cluster().entity(Device.class, Device::new, PATIENT));
         host.entity(Device.class, "a/1").await(new Device.Ping());
 
         assertThatThrownBy(() -> caller.entity(UnkeyedDevice.class, "a/1").await(new UnkeyedDevice.Ping()))
                 .isInstanceOf(AskTimeout.class);
 
-        assertThat(host.shards(Device.class).stream().mapToInt(ShardView::entities).sum()).isOne();
+        assertThat(host.shards(Device.class).stream()
+                        .mapToInt(ShardView::entities)
+                        .sum())
+                .isOne();
     }
 
     @Test
@@ -143,11 +156,16 @@ class PlacementKeyTest {
 
     private Node.Builder cluster() {
         Node.Builder builder = Node.named("sites").data(data).shards(16);
-        return nodes.isEmpty() ? builder : builder.seeds(nodes.get(0).self().node().address());
+        return nodes.isEmpty()
+                ? builder
+                : builder.seeds(nodes.get(0).self().node().address());
     }
 
     private Node.Builder sites(Map<String, Object> settings) {
-        return cluster().settings(settings).entity(Gateway.class, Gateway::new, PATIENT).entity(Device.class, Device::new, PATIENT);
+        return cluster()
+                .settings(settings)
+                .entity(Gateway.class, Gateway::new, PATIENT)
+                .entity(Device.class, Device::new, PATIENT);
     }
 
     private Node start(Node.Builder builder) {
@@ -161,10 +179,13 @@ class PlacementKeyTest {
             Node caller = nodes.get(nodes.size() - 1);
             for (int index = 0; index < SITES.size(); index++) {
                 caller.entity(Gateway.class, SITES.get(index)).await(new Gateway.Ping());
-                caller.entity(Device.class, SITES.get(SITES.size() - 1 - index) + "/7").await(new Device.Ping());
+                caller.entity(Device.class, SITES.get(SITES.size() - 1 - index) + "/7")
+                        .await(new Device.Ping());
             }
-            List<NodeId> gateways = SITES.stream().map(site -> ownerOf(Gateway.class, site)).toList();
-            assertThat(SITES.stream().map(site -> ownerOf(Device.class, site + "/7"))).isEqualTo(gateways);
+            List<NodeId> gateways =
+                    SITES.stream().map(site -> ownerOf(Gateway.class, site)).toList();
+            assertThat(SITES.stream().map(site -> ownerOf(Device.class, site + "/7")))
+                    .isEqualTo(gateways);
             assertThat(Set.copyOf(gateways)).hasSize(nodeCount);
         });
     }

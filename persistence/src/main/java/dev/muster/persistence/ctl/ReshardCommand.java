@@ -1,6 +1,5 @@
 package dev.muster.persistence.ctl;
 
-import java.util.TreeMap;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.cassandra.DriverSettings;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.ServiceLoader;
+import java.util.TreeMap;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
@@ -91,7 +91,8 @@ public final class ReshardCommand {
                 positionals.get(0),
                 Integer.parseInt(positionals.get(1)),
                 options.types.isEmpty() ? List.of() : List.of(options.types.split(",", -1)),
-                options.separators, options.isApplied,
+                options.separators,
+                options.isApplied,
                 options.isStopConfirmed);
     }
 

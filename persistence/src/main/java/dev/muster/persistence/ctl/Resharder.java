@@ -1,9 +1,9 @@
 package dev.muster.persistence.ctl;
 
-import java.util.Map;
 import com.typesafe.config.Config;
 import dev.muster.persistence.command.StoreCommandResult;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Carries out {@code muster ctl reshard}. The runtime module provides the implementation as a service, because this
@@ -25,7 +25,8 @@ public interface Resharder {
             Config storeConfig,
             String clusterName,
             int shards,
-            List<String> unrecordedTypes, Map<String, String> newSeparators,
+            List<String> unrecordedTypes,
+            Map<String, String> newSeparators,
             boolean isApplied,
             boolean isStopConfirmed) {}
 

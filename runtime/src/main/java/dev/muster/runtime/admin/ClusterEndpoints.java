@@ -1,6 +1,5 @@
 package dev.muster.runtime.admin;
 
-import dev.muster.sharding.cluster.placement.TypePlacement;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -14,7 +13,7 @@ import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
 import java.time.Instant;
 import java.util.Comparator;
@@ -154,7 +153,9 @@ final class ClusterEndpoints {
     EntityLocation locateEntity(WebRequest request) {
         EntityType<?> type = QueryParameters.requireEntityType(request, types);
         String id = QueryParameters.requireString(request, "id");
-        int shard = TypePlacement.declaredBy(type.type()).shardOf(id, node.settings().hosting().shards()).number();
+        int shard = TypePlacement.declaredBy(type.type())
+                .shardOf(id, node.settings().hosting().shards())
+                .number();
         Optional<String> owner;
         List<MissingMember> missing = List.of();
         try {

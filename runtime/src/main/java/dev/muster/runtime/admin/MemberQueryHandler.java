@@ -1,6 +1,5 @@
 package dev.muster.runtime.admin;
 
-import dev.muster.sharding.cluster.placement.TypePlacement;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.membership.downing.Decision;
@@ -14,7 +13,7 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.OverdueMessages;
-import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
@@ -166,7 +165,9 @@ final class MemberQueryHandler {
                 .collect(Collectors.toSet());
         int shardCount = node.settings().hosting().shards();
         TypePlacement placement = TypePlacement.declaredBy(type.type());
- return stuck.stream().filter(row -> hosted.contains(placement.shardOf(row.id(), shardCount).number()))
+        return stuck.stream()
+                .filter(row ->
+                        hosted.contains(placement.shardOf(row.id(), shardCount).number()))
                 .count();
     }
 

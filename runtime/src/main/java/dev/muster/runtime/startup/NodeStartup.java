@@ -1,7 +1,5 @@
 package dev.muster.runtime.startup;
 
-import dev.muster.sharding.cluster.placement.PlacementRoles;
-import org.apache.pekko.cluster.Cluster;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.LevelNotReached;
@@ -66,6 +64,7 @@ import dev.muster.sharding.bridge.startup.ReleaseAdmission;
 import dev.muster.sharding.bridge.startup.StoreChecks;
 import dev.muster.sharding.bridge.startup.StoreEventHistory;
 import dev.muster.sharding.cluster.placement.HostingGate;
+import dev.muster.sharding.cluster.placement.PlacementRoles;
 import dev.muster.sharding.cluster.placement.StoreAccess;
 import dev.muster.sharding.cluster.release.ApplicationStart;
 import dev.muster.sharding.cluster.release.OtherMembers;
@@ -93,6 +92,7 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.sharding.ClusterSharding;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -1,6 +1,5 @@
 package dev.muster.runtime.startup;
 
-import dev.muster.sharding.cluster.placement.PlacementRoles;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
@@ -33,6 +32,7 @@ import dev.muster.sharding.Remember;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.startup.StartupRejectedException;
 import dev.muster.sharding.bridge.startup.StoreChecks;
+import dev.muster.sharding.cluster.placement.PlacementRoles;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
@@ -103,7 +103,9 @@ public record StartupPlan(
             }
             ProtocolTable protocol = ProtocolTable.of(types.all());
             Config config = NodeConfig.withTypes(
-                    NodeConfig.withRoles(NodeConfig.build(settings, merged, application, protocol, types.advertisedHash(protocol)), PlacementRoles.toRoles(types.all())),
+                    NodeConfig.withRoles(
+                            NodeConfig.build(settings, merged, application, protocol, types.advertisedHash(protocol)),
+                            PlacementRoles.toRoles(types.all())),
                     types.hosted());
             MembershipConfigValidator.validate(config);
             NodeStore store = new NodeStore(settings.storage().store(), config, dataSource);

@@ -1,6 +1,5 @@
 package dev.muster.runtime.store;
 
-import dev.muster.sharding.cluster.placement.TypePlacement;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
@@ -14,6 +13,7 @@ import dev.muster.runtime.NodeSettings;
 import dev.muster.sharding.bridge.startup.ShardCountChange;
 import dev.muster.sharding.bridge.startup.ShardCountChange.TypeSummary;
 import dev.muster.sharding.bridge.startup.StartupRejectedException;
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.core.journal.SystemStore;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -76,9 +76,16 @@ public final class StoreResharder implements Resharder {
                 () -> StoreReaders.openView(system),
                 storeDecorator.apply(SystemStore.of(system)),
                 request.clusterName(),
-                request.unrecordedTypes(), request.shards(), request.newSeparators());
+                request.unrecordedTypes(),
+                request.shards(),
+                request.newSeparators());
         String cluster = "cluster " + request.clusterName();
-        String count = request.shards() + (request.shards() == 1 ? " shard" : " shards") + request.newSeparators().entrySet().stream().map(type -> ", with " + type.getKey() + " placed by " + TypePlacement.describe(type.getValue())).collect(Collectors.joining());
+        String count = request.shards()
+                + (request.shards() == 1 ? " shard" : " shards")
+                + request.newSeparators().entrySet().stream()
+                        .map(type ->
+                                ", with " + type.getKey() + " placed by " + TypePlacement.describe(type.getValue()))
+                        .collect(Collectors.joining());
         if (change.isComplete()) {
             return new StoreCommandResult(0, "The " + cluster + " already has " + count + "; nothing was changed.");
         }

@@ -1,10 +1,5 @@
 package dev.muster.runtime.store;
 
-import dev.muster.sharding.DurableEntity;
-import dev.muster.sharding.PlacementKey;
-import dev.muster.sharding.Request;
-import dev.muster.sharding.Wire;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,10 +10,15 @@ import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.persistence.ctl.ReshardCommand;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.PlacementKey;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Wire;
 import dev.muster.sharding.core.journal.StoreLimits;
 import dev.muster.sharding.core.journal.SystemStore;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -118,7 +118,10 @@ abstract class ReshardContract {
 
         KeyedAlarm(Household household) {
             super(0);
-            on(Arm.class, arm -> save(0).remind("ring", Duration.ofSeconds(3), new Ring()).thenDone());
+            on(
+                    Arm.class,
+                    arm -> save(0).remind("ring", Duration.ofSeconds(3), new Ring())
+                            .thenDone());
             on(Ring.class, ring -> {
                 household.finish("rang " + id());
                 return save(1).thenDone();

@@ -1,6 +1,5 @@
 package dev.muster.runtime.store;
 
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +13,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Tag;
@@ -111,7 +111,13 @@ class ReshardSqliteTest extends ReshardContract {
     private static ShardCountChange newChange(Node node, int shards) {
         ActorSystem system = node.system().classicSystem();
         return new ShardCountChange(
-                system, () -> StoreReaders.openView(system), SystemStore.of(system), "home", List.of(), shards, Map.of());
+                system,
+                () -> StoreReaders.openView(system),
+                SystemStore.of(system),
+                "home",
+                List.of(),
+                shards,
+                Map.of());
     }
 
     @Test

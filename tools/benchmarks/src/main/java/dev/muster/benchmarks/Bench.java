@@ -1,6 +1,5 @@
 package dev.muster.benchmarks;
 
-import dev.muster.benchmarks.placement.PlacementBenchmark;
 import dev.muster.benchmarks.activation.ActivationBenchmark;
 import dev.muster.benchmarks.api.ApiBenchmark;
 import dev.muster.benchmarks.balance.BalanceBenchmark;
@@ -29,6 +28,7 @@ import dev.muster.benchmarks.micro.JmhRunner;
 import dev.muster.benchmarks.observation.ObservationBenchmark;
 import dev.muster.benchmarks.overload.OverloadBenchmark;
 import dev.muster.benchmarks.pages.WebEndpointBenchmark;
+import dev.muster.benchmarks.placement.PlacementBenchmark;
 import dev.muster.benchmarks.postgresql.PageAccessBenchmark;
 import dev.muster.benchmarks.postgresql.PostgresqlStoreBenchmark;
 import dev.muster.benchmarks.process.HostMachine;
@@ -123,8 +123,11 @@ public final class Bench {
                     "views", "pages compared with hand-written SQL, the delay of rows, and builds", ViewBenchmark::run),
             new Case("api", "the HTTP API compared with a hand-written Spring MVC controller", ApiBenchmark::run),
             new Case("kit", "seeds that ApplicationKit explores per second", KitBenchmark::run),
-            new Case("placement", "requests between related entities, with and without a placement key", PlacementBenchmark::run),
- new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
+            new Case(
+                    "placement",
+                    "requests between related entities, with and without a placement key",
+                    PlacementBenchmark::run),
+            new Case("observation", "overhead of metrics and tracing per ask", ObservationBenchmark::run),
             new Case(
                     "locks",
                     "lock latency compared with etcd, and takeover after a holder is killed",

@@ -31,6 +31,7 @@ public record PostgresqlSettings(
 
     /** One for each thread, of which views have three. */
     private static final int MAX_CONNECTIONS = 10;
+
     private static final Pattern URL = Pattern.compile("jdbc:postgresql:([^?@;=\\s]*)(?:\\?.*)?");
 
     /**

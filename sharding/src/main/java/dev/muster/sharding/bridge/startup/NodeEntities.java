@@ -1,6 +1,5 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.Entity;
@@ -20,6 +19,7 @@ import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.routing.EntityRegion;
 import dev.muster.sharding.cluster.routing.ShardedOutboxSender;
 import dev.muster.sharding.cluster.routing.ShardedRef;

@@ -1,6 +1,7 @@
 package dev.muster.sharding.bridge.startup;
 
 import java.util.List;
+
 /**
  * How a type's stored lists are divided into shards: their number, and the separator of the type's placement key.
  *

@@ -1,14 +1,14 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.cluster.placement.TypePlacement;
-import java.util.Map;
 import static dev.muster.sharding.bridge.startup.StoreChecks.HOSTED_BY;
 import static dev.muster.sharding.bridge.startup.StoreChecks.SHARDS;
 
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.core.journal.SystemStore;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
@@ -69,7 +69,9 @@ public final class ShardCountChange {
             Supplier<StoreView> views,
             SystemStore store,
             String clusterName,
-            Collection<String> unrecordedTypes, int shards, Map<String, String> newSeparators) {
+            Collection<String> unrecordedTypes,
+            int shards,
+            Map<String, String> newSeparators) {
         if (shards < 1 || shards > ShardCountEvidence.MAX_SHARDS) {
             throw new IllegalArgumentException(
                     "the number of shards must be between 1 and " + ShardCountEvidence.MAX_SHARDS + ", was " + shards);
@@ -79,7 +81,7 @@ public final class ShardCountChange {
         this.store = store;
         this.clusterName = clusterName;
         this.shards = shards;
- this.newSeparators = Map.copyOf(newSeparators);
+        this.newSeparators = Map.copyOf(newSeparators);
         this.original = settingsStore.read();
 
         for (String type : unrecordedTypes) {
@@ -208,7 +210,7 @@ public final class ShardCountChange {
         SettingsRecord next = record;
         for (String type : types) {
             next = next.with(type, SHARDS, new ReshardMarker(shardLimit(record, type), runId).toText());
- next = RecordedShards.withSeparator(next, type, separatorOf(record, type));
+            next = RecordedShards.withSeparator(next, type, separatorOf(record, type));
             if (record.get(type, HOSTED_BY).isEmpty()) {
                 next = next.with(type, HOSTED_BY, clusterName);
             }
@@ -217,7 +219,10 @@ public final class ShardCountChange {
     }
 
     private SettingsRecord withoutOwnMarkers(SettingsRecord record) {
-        return hasOwnMarkers(record) ? record.withValuesOf(beforeMarkers, types, SHARDS).withValuesOf(beforeMarkers, types, RecordedShards.SEPARATOR) : record;
+        return hasOwnMarkers(record)
+                ? record.withValuesOf(beforeMarkers, types, SHARDS)
+                        .withValuesOf(beforeMarkers, types, RecordedShards.SEPARATOR)
+                : record;
     }
 
     private SettingsRecord withNewCount(SettingsRecord record) {

@@ -1,7 +1,7 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.core.delivery.WakeupEntries;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import dev.muster.sharding.core.entity.RememberedEntities;
@@ -135,7 +135,9 @@ final class ShardLists {
         for (StoredList list : stored.values()) {
             list.entries()
                     .forEach((id, millis) -> lists.computeIfAbsent(
-                                    ShardId.of(TypePlacement.keyOf(id, separator), shards).number(), shard -> new TreeMap<>())
+                                    ShardId.of(TypePlacement.keyOf(id, separator), shards)
+                                            .number(),
+                                    shard -> new TreeMap<>())
                             .merge(id, millis, Math::min));
         }
         return lists;

@@ -1,11 +1,11 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.cluster.placement.TypePlacement;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.bridge.TypeProtocols;
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.placement.TypeRoles;
 import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
@@ -76,8 +76,9 @@ public final class StoreChecks {
     private static final String DURABLE_KEYS_SCOPE = "muster:durable-keys";
 
     static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
-    private static final String FOUND_BY_SHARD = "Reminders, unsent messages and remembered entities are found by their shard";
- private static final int DEFAULT_SHARDS = 256;
+    private static final String FOUND_BY_SHARD =
+            "Reminders, unsent messages and remembered entities are found by their shard";
+    private static final int DEFAULT_SHARDS = 256;
     private static final int MAX_LISTED_CANDIDATES = 8;
     private static final Logger LOG = OneLineLogger.of(StoreChecks.class);
 
@@ -123,7 +124,8 @@ public final class StoreChecks {
         this.settingsStore = new SettingsStore(system, scanner);
         this.protocols = ProtocolRegistry.of(system).all();
         this.typesWithRetention = TypeProtocols.findTypesWithRetention(entityTypes);
-        entityTypes.forEach(type -> separators.put(type.name(), TypePlacement.declaredBy(type.type()).separator()));
+        entityTypes.forEach(type -> separators.put(
+                type.name(), TypePlacement.declaredBy(type.type()).separator()));
         entityTypes.stream()
                 .filter(type -> type.settings().remember() == Remember.ENTITIES)
                 .forEach(type -> rememberedTypes.add(type.name()));
@@ -349,7 +351,11 @@ public final class StoreChecks {
         StringBuilder command = new StringBuilder("muster ctl reshard " + clusterName + " " + shards);
         for (String type : storedTypes.keySet()) {
             if (!separatorOf(type).equals(RecordedShards.separatorOf(record, type))) {
-                command.append(" --separator '").append(type).append('=').append(separatorOf(type)).append('\'');
+                command.append(" --separator '")
+                        .append(type)
+                        .append('=')
+                        .append(separatorOf(type))
+                        .append('\'');
             }
         }
         return command + " --apply";
@@ -369,7 +375,8 @@ public final class StoreChecks {
     private void requireSameSettings(SettingsRecord record) {
         requireNoUnfinishedReshard(record);
         for (String type : storedTypes.keySet()) {
-            if (record.get(type, SHARDS).isPresent() && !RecordedShards.separatorOf(record, type).equals(separatorOf(type))) {
+            if (record.get(type, SHARDS).isPresent()
+                    && !RecordedShards.separatorOf(record, type).equals(separatorOf(type))) {
                 throw newSeparatorMismatch(record, type);
             }
         }
@@ -377,7 +384,12 @@ public final class StoreChecks {
                 .forEach((key, value) -> record.get(name, key)
                         .filter(stored -> !stored.equals(value) && !isChangeConfirmed(key))
                         .ifPresent(stored -> {
-                            throw newSettingMismatch(record, "the entities of " + name, key, stored.replace("+", ""), value.replace("+", ""));
+                            throw newSettingMismatch(
+                                    record,
+                                    "the entities of " + name,
+                                    key,
+                                    stored.replace("+", ""),
+                                    value.replace("+", ""));
                         })));
         if (hasDurableKeys() && !isChangeConfirmed(CLUSTER_NAME)) {
             record.get(DURABLE_KEYS_SCOPE, CLUSTER_NAME)
@@ -432,13 +444,19 @@ public final class StoreChecks {
                 evidence.collectSamples(
                         scanner,
                         shardsToScan,
-                        shard -> keysOf(record, type, scanner.readWakeupSchedule(type, shard).keySet()));
+                        shard -> keysOf(
+                                record,
+                                type,
+                                scanner.readWakeupSchedule(type, shard).keySet()));
             }
             if (rememberedTypes.contains(type)) {
                 evidence.collectSamples(
                         scanner,
                         shardsToScan,
-                        shard -> keysOf(record, type, scanner.readRememberedEntities(type, shard).ids()));
+                        shard -> keysOf(
+                                record,
+                                type,
+                                scanner.readRememberedEntities(type, shard).ids()));
             }
         }
         if (evidence.isConsistentWith(shards)) {
@@ -468,7 +486,9 @@ public final class StoreChecks {
 
     /** Returns the placement keys of listed entities. A version that records no settings has placed whole ids. */
     private List<String> keysOf(SettingsRecord record, String type, Collection<String> ids) {
-        List<String> keys = ids.stream().map(id -> TypePlacement.keyOf(id, separatorOf(type))).toList();
+        List<String> keys = ids.stream()
+                .map(id -> TypePlacement.keyOf(id, separatorOf(type)))
+                .toList();
         if (record.get(type, SHARDS).isEmpty() && !keys.equals(List.copyOf(ids))) {
             throw newSeparatorMismatch(record, type);
         }
@@ -489,7 +509,7 @@ public final class StoreChecks {
                 Integer.toString(ProtocolRegistry.of(system).messageLimit().bytes());
         for (TypeProtocol type : storedTypes.values()) {
             next = next.with(type.name(), LARGEST_MESSAGE, limit);
- next = RecordedShards.withSeparator(next, type.name(), separatorOf(type.name()));
+            next = RecordedShards.withSeparator(next, type.name(), separatorOf(type.name()));
             next = typesWithRetention.contains(type.name()) ? next.with(type.name(), DELETES_EVENTS, "yes") : next;
             for (Map.Entry<String, String> setting : fixedSettings(type).entrySet()) {
                 next = next.with(type.name(), setting.getKey(), setting.getValue());

@@ -1,6 +1,5 @@
 package dev.muster.sharding.cluster.placement;
 
-import java.util.HashSet;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ShardingSettings;
@@ -10,6 +9,7 @@ import dev.muster.sharding.pekko.Members;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.muster.sharding.cluster.placement;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +21,8 @@ public record LoadReport(
     /** Adds up the reports of one host on several types, as if their shards with equal numbers were one. */
     static LoadReport sumOf(Collection<LoadReport> reports) {
         Map<ShardId, Double> rates = new TreeMap<>();
-        reports.forEach(report -> report.shardsInUse.forEach(rate -> rates.merge(rate.shard(), rate.perSecond(), Double::sum)));
+        reports.forEach(
+                report -> report.shardsInUse.forEach(rate -> rates.merge(rate.shard(), rate.perSecond(), Double::sum)));
         BusiestEntity busiest = null;
         double busiestRate = 0;
         for (LoadReport report : reports) {
@@ -38,7 +39,10 @@ public record LoadReport(
             }
         }
         return new LoadReport(
-                rates.entrySet().stream().map(rate -> new ShardRate(rate.getKey(), rate.getValue())).toList(), busiest);
+                rates.entrySet().stream()
+                        .map(rate -> new ShardRate(rate.getKey(), rate.getValue()))
+                        .toList(),
+                busiest);
     }
 
     /** The messages per second that a shard has received since the last report, estimated from samples. */

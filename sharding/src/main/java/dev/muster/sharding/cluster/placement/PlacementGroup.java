@@ -11,6 +11,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+
 /**
  * Presents several entity types to the balancers as one, and makes each type follow the result. Its table names the
  * host that each shard number should have in all types. The table starts from where the shards are, so a new
@@ -53,7 +54,9 @@ final class PlacementGroup {
         boolean haveSameHosts = layouts.size() == types.size()
                 && layouts.values().stream()
                         .allMatch(other -> other.peers().equals(layout.peers())
-                                && other.shardsByHost().keySet().equals(layout.shardsByHost().keySet()));
+                                && other.shardsByHost()
+                                        .keySet()
+                                        .equals(layout.shardsByHost().keySet()));
         if (!haveSameHosts) {
             return Optional.empty();
         }
@@ -80,10 +83,17 @@ final class PlacementGroup {
 
     /** Returns the shards of one type that should start moving to their hosts in the table. */
     SortedSet<ShardId> shardsToMove(PlacementPolicy policy, ShardLayout layout) {
-        boolean mayMove = PlacementPolicy.isMembershipStable(layout.shardsByHost().keySet(), layout.peers());
+        boolean mayMove =
+                PlacementPolicy.isMembershipStable(layout.shardsByHost().keySet(), layout.peers());
         return misplacedShards(layout).stream()
                 .filter(shard -> !layout.moving().contains(shard))
-                .limit(mayMove ? Math.max(0, policy.maxConcurrentMoves() - layout.moving().size()) : 0)
+                .limit(
+                        mayMove
+                                ? Math.max(
+                                        0,
+                                        policy.maxConcurrentMoves()
+                                                - layout.moving().size())
+                                : 0)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
@@ -122,7 +132,8 @@ final class PlacementGroup {
     private SortedMap<String, List<ShardId>> shardsByHost(ShardLayout layout) {
         SortedMap<String, List<ShardId>> shards = new TreeMap<>();
         layout.shardsByHost().keySet().forEach(address -> shards.put(address, new ArrayList<>()));
-        table.forEach((shard, address) -> shards.getOrDefault(address, new ArrayList<>()).add(shard));
+        table.forEach((shard, address) ->
+                shards.getOrDefault(address, new ArrayList<>()).add(shard));
         return shards;
     }
 }

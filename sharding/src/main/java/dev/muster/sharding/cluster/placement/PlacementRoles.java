@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.placement;
 
 import dev.muster.membership.swim.MembershipView;
+import dev.muster.sharding.EntityType;
 import dev.muster.sharding.pekko.Members;
 import java.util.Collection;
 import java.util.Comparator;
@@ -12,7 +13,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.StreamSupport;
-import dev.muster.sharding.EntityType;
 import org.apache.pekko.cluster.Member;
 
 /**
@@ -26,8 +26,8 @@ public final class PlacementRoles {
     /** The prefix alone is the role of every member that knows placement keys. */
     private static final String PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "placement:";
 
-    private static final Comparator<Member> OLDEST_FIRST =
-            Comparator.comparingInt(Members::upNumber).thenComparing(member -> member.address().toString());
+    private static final Comparator<Member> OLDEST_FIRST = Comparator.comparingInt(Members::upNumber)
+            .thenComparing(member -> member.address().toString());
 
     private PlacementRoles() {}
 
@@ -93,10 +93,13 @@ public final class PlacementRoles {
         SortedSet<String> types = new TreeSet<>(Set.of(typeName));
         List<Member> hosts = agreeingHosts(members, typeName);
         if (!hosts.isEmpty()) {
-            Map<String, TypePlacement> placements = parse(hosts.get(hosts.size() - 1).getRoles());
+            Map<String, TypePlacement> placements =
+                    parse(hosts.get(hosts.size() - 1).getRoles());
             String group = placements.getOrDefault(typeName, TypePlacement.NONE).group();
             placements.forEach((other, placement) -> {
-                if (!group.isEmpty() && placement.group().equals(group) && agreeingHosts(members, other).equals(hosts)) {
+                if (!group.isEmpty()
+                        && placement.group().equals(group)
+                        && agreeingHosts(members, other).equals(hosts)) {
                     types.add(other);
                 }
             });

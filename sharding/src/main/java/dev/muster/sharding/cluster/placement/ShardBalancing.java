@@ -1,19 +1,19 @@
 package dev.muster.sharding.cluster.placement;
 
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -88,10 +88,11 @@ public final class ShardBalancing {
     public synchronized void onReport(String typeName, String address, LoadReport report) {
         CoordinatedType type = find(typeName);
         if (type != null) {
-            (type.group == null ? Optional.of(report) : type.group.addReport(typeName, address, report)).ifPresent(whole -> {
-                type.rebalancer.onReport(address, whole);
-                loadBalancer.onReport(nameOf(type.names), address, whole, System.nanoTime());
-            });
+            (type.group == null ? Optional.of(report) : type.group.addReport(typeName, address, report))
+                    .ifPresent(whole -> {
+                        type.rebalancer.onReport(address, whole);
+                        loadBalancer.onReport(nameOf(type.names), address, whole, System.nanoTime());
+                    });
         }
     }
 
@@ -116,7 +117,10 @@ public final class ShardBalancing {
         CoordinatedType alone = types.get(typeName);
         return alone != null
                 ? alone
-                : types.values().stream().filter(type -> type.names.contains(typeName)).findAny().orElse(null);
+                : types.values().stream()
+                        .filter(type -> type.names.contains(typeName))
+                        .findAny()
+                        .orElse(null);
     }
 
     /** Returns the host for each of the unassigned shards of a type. */
@@ -137,7 +141,8 @@ public final class ShardBalancing {
                 onTarget.add(shard);
             }
         });
-        hosts.putAll(policy.currentAllocation(layout.placement(), hosted, layout.peers()).hostsFor(unplanned));
+        hosts.putAll(policy.currentAllocation(layout.placement(), hosted, layout.peers())
+                .hostsFor(unplanned));
         return hosts;
     }
 

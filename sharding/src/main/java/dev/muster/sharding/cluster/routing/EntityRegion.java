@@ -1,6 +1,5 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.AskTimeout;
@@ -11,6 +10,7 @@ import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.core.entity.DeclaredQueries;
 import dev.muster.sharding.core.entity.EntityTypeContext;

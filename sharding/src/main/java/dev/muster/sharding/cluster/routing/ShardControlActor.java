@@ -85,7 +85,7 @@ final class ShardControlActor extends AbstractActorWithTimers {
                 .match(ShardLocated.class, located -> {
                     if (node.sharesShardsWith(located.owner(), located.type())) {
                         deferredLocations.add(located);
-                    openRoutes();
+                        openRoutes();
                     }
                 })
                 .matchEquals(RemovalFinished.INSTANCE, finished -> {

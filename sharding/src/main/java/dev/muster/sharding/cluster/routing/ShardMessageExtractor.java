@@ -1,6 +1,5 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
 import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +14,6 @@ final class ShardMessageExtractor implements ShardRegion.MessageExtractor {
     ShardMessageExtractor(int shards) {
         this.shards = shards;
     }
-
-    
 
     @Override
     public @Nullable String entityId(Object message) {

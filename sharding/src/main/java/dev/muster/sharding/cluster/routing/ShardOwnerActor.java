@@ -171,9 +171,11 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     public Receive createReceive() {
         return receiveBuilder()
                 .match(
-                        LocateShard.class, locate -> node.sharesShardsWith(locate.from(), typeName), locate -> applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt())))
+                        LocateShard.class,
+                        locate -> node.sharesShardsWith(locate.from(), typeName),
+                        locate -> applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt())))
                 .match(LocateShard.class, ignored -> {})
- .match(GateOpened.class, opened -> startHosting())
+                .match(GateOpened.class, opened -> startHosting())
                 .match(LeaseGranted.class, leaseGranted -> applyOutputs(ownership.onLeaseGranted()))
                 .match(Prepare.class, this::prepareHandOff)
                 .match(PrepareToLeave.class, this::prepareToLeave)

@@ -1,16 +1,15 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.cluster.placement.PlacementRoles;
-import dev.muster.sharding.cluster.placement.TypePlacement;
-import org.slf4j.Logger;
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
+import dev.muster.sharding.cluster.placement.PlacementRoles;
 import dev.muster.sharding.cluster.placement.ShardBalancing;
+import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.placement.TypeRoles;
 import dev.muster.sharding.cluster.release.MessageRoles;
 import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
@@ -53,6 +52,7 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * The sharding state that all entity types on one node share: the node's identity and lease, its regions, the transport
@@ -178,7 +178,10 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         if (!own.equals(other) && !roles.isEmpty() && typesWithOtherKey.add(typeName)) {
             LOG.warn(
                     "This node places [{}] by {}, but [{}] by {}. Requests between them time out until both have the same @PlacementKey",
-                    typeName, TypePlacement.describe(own), member.address(), TypePlacement.describe(other));
+                    typeName,
+                    TypePlacement.describe(own),
+                    member.address(),
+                    TypePlacement.describe(other));
         }
         return own.equals(other);
     }

@@ -10,7 +10,6 @@ import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Timers;
 import dev.muster.sharding.Topic;
-import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
@@ -225,7 +224,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
         Reminder reminder = new Reminder(
                 requireValidName(name), dueMillis, OutboxTarget.of(self).encodeRequest(request), "");
         // A process stores its own context only once.
-        boolean isOwn = write instanceof ProcessState && request.getClass().getNestHost() == Workflow.class;
+        boolean isOwn = write instanceof ProcessState process && process.isOwnRequest(request);
         attach(write, isOwn ? reminder : reminder.withContext(RequestContext.current()));
     }
 

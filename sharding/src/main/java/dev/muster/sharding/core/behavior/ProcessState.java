@@ -9,6 +9,9 @@ public interface ProcessState {
 
     boolean isFinished();
 
+    /** Returns whether a request is one that every process has, and not one of the application. */
+    boolean isOwnRequest(Object request);
+
     /** Returns whether a call is in progress, which a recovered process has to repeat. */
     boolean isAwaitingCall();
 

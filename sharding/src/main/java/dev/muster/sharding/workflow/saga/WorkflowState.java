@@ -2,6 +2,7 @@ package dev.muster.sharding.workflow.saga;
 
 import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.spi.WorkflowOrigin;
 import java.nio.charset.StandardCharsets;
@@ -142,6 +143,11 @@ public record WorkflowState<P>(
                 && progress.phase() == workflow.progress.phase()
                 && progress.isStuck() == workflow.progress.isStuck()
                 && progress.step().equals(workflow.progress.step());
+    }
+
+    @Override
+    public boolean isOwnRequest(Object request) {
+        return request.getClass().getNestHost() == Workflow.class;
     }
 
     @Override

@@ -1,9 +1,13 @@
 package dev.muster.sharding.cluster.placement;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -11,10 +15,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import com.typesafe.config.ConfigFactory;
-import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -103,11 +103,14 @@ class PlacementGroupTest {
     void the_loads_of_the_types_add_up() {
         ShardId shard = new ShardId(3);
         LoadReport sum = LoadReport.sumOf(List.of(
-                new LoadReport(List.of(new LoadReport.ShardRate(shard, 100)), new LoadReport.BusiestEntity("a/1", shard, 100)),
-                new LoadReport(List.of(new LoadReport.ShardRate(shard, 300)), new LoadReport.BusiestEntity("a", shard, 80))));
+                new LoadReport(
+                        List.of(new LoadReport.ShardRate(shard, 100)), new LoadReport.BusiestEntity("a/1", shard, 100)),
+                new LoadReport(
+                        List.of(new LoadReport.ShardRate(shard, 300)), new LoadReport.BusiestEntity("a", shard, 80))));
 
-        assertThat(sum).isEqualTo(new LoadReport(
-                List.of(new LoadReport.ShardRate(shard, 400)), new LoadReport.BusiestEntity("a", shard, 60)));
+        assertThat(sum)
+                .isEqualTo(new LoadReport(
+                        List.of(new LoadReport.ShardRate(shard, 400)), new LoadReport.BusiestEntity("a", shard, 60)));
     }
 
     private static ShardBalancing newCoordinator() {
@@ -119,8 +122,10 @@ class PlacementGroupTest {
     private void assertTogetherAndBalanced(String when) {
         SortedMap<ShardId, String> first = owners.get(TYPES.first());
         assertThat(owners.values()).as(when).containsOnly(first);
-        assertThat(hosts).as(when).allSatisfy(host -> assertThat(Collections.frequency(first.values(), host))
-                .isBetween(SHARDS / hosts.size(), (SHARDS + hosts.size() - 1) / hosts.size()));
+        assertThat(hosts)
+                .as(when)
+                .allSatisfy(host -> assertThat(Collections.frequency(first.values(), host))
+                        .isBetween(SHARDS / hosts.size(), (SHARDS + hosts.size() - 1) / hosts.size()));
     }
 
     private void lose(String host) {
@@ -134,7 +139,8 @@ class PlacementGroupTest {
     /** Each type asks in another order, which alone would give it other hosts. */
     private void allocateAll() {
         for (String type : TYPES) {
-            List<ShardId> shards = new ArrayList<>(IntStream.range(0, SHARDS).mapToObj(ShardId::new).toList());
+            List<ShardId> shards = new ArrayList<>(
+                    IntStream.range(0, SHARDS).mapToObj(ShardId::new).toList());
             Collections.shuffle(shards, new Random(type.hashCode()));
             shards.forEach(shard -> allocate(type, shard));
         }

@@ -2,6 +2,7 @@ package dev.muster.benchmarks.placement;
 
 import dev.muster.benchmarks.load.BenchCluster;
 import dev.muster.benchmarks.measure.BenchOptions;
+import dev.muster.benchmarks.measure.BenchOptions.Defaults;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.measure.RoundOrder;
 import dev.muster.benchmarks.process.BenchProcess;
@@ -10,7 +11,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import dev.muster.benchmarks.measure.BenchOptions.Defaults;
 
 /**
  * The {@code placement} case. Each request goes to a gateway, which asks two of its sensors and replies with the sum.
@@ -37,7 +37,9 @@ public final class PlacementBenchmark {
                         SiteNode.class,
                         BenchCluster.JVM_FLAGS,
                         NamedValues.empty().with("index", index).with("seed", seed.isEmpty() ? "none" : seed)));
-                seed = nodes.get(0).ask("address", NamedValues.empty(), COMMAND_TIMEOUT).getString("address");
+                seed = nodes.get(0)
+                        .ask("address", NamedValues.empty(), COMMAND_TIMEOUT)
+                        .getString("address");
             }
             for (int round = -warmUps; round < rounds; round++) {
                 sheet.reportProgress("round " + round);
@@ -47,7 +49,8 @@ public final class PlacementBenchmark {
                     }
                     double rate = 0;
                     for (BenchProcess node : nodes) {
-                        rate += node.ask("finish", NamedValues.empty(), COMMAND_TIMEOUT).getDouble("rate");
+                        rate += node.ask("finish", NamedValues.empty(), COMMAND_TIMEOUT)
+                                .getDouble("rate");
                     }
                     if (round >= 0) {
                         sheet.add("two related asks", "thousand requests/s", subject, rate / 1e3);

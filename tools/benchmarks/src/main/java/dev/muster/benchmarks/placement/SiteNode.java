@@ -1,7 +1,12 @@
 package dev.muster.benchmarks.placement;
 
+import dev.muster.benchmarks.placement.Sites.Gateway;
+import dev.muster.benchmarks.placement.Sites.KeyedGateway;
+import dev.muster.benchmarks.placement.Sites.KeyedSensor;
+import dev.muster.benchmarks.placement.Sites.Sensor;
 import dev.muster.benchmarks.process.ChildCommandServer;
 import dev.muster.benchmarks.process.NamedValues;
+import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import java.time.Duration;
@@ -11,11 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import dev.muster.benchmarks.placement.Sites.Gateway;
-import dev.muster.benchmarks.placement.Sites.KeyedGateway;
-import dev.muster.benchmarks.placement.Sites.KeyedSensor;
-import dev.muster.benchmarks.placement.Sites.Sensor;
-import dev.muster.runtime.Node;
 
 /** A node of the {@code placement} case. It hosts all types, and asks its own gateways, wherever they run. */
 public final class SiteNode {
@@ -45,7 +45,10 @@ public final class SiteNode {
         ChildCommandServer.serve(() -> {
             SiteNode site = new SiteNode(params.getInt("index"), params.getString("seed"));
             return new ChildCommandServer()
-                    .on("address", request -> NamedValues.empty().with("address", site.node.self().node().address()))
+                    .on(
+                            "address",
+                            request -> NamedValues.empty()
+                                    .with("address", site.node.self().node().address()))
                     .on("start", request -> {
                         boolean isKeyed = request.getString("subject").equals(KEYED);
                         site.rate = CompletableFuture.supplyAsync(() -> site.measure(isKeyed));
@@ -57,7 +60,8 @@ public final class SiteNode {
 
     /** Keeps one request in flight for each site, and returns the replies per second. */
     private double measure(boolean isKeyed) {
-        List<Supplier<CompletionStage<Long>>> surveys = sites.stream().map(id -> surveyOf(id, isKeyed)).toList();
+        List<Supplier<CompletionStage<Long>>> surveys =
+                sites.stream().map(id -> surveyOf(id, isKeyed)).toList();
         List<CompletableFuture<Long>> pending = new ArrayList<>();
         long startNanos = System.nanoTime();
         surveys.forEach(survey -> pending.add(survey.get().toCompletableFuture()));

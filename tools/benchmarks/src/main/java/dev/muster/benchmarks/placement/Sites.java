@@ -1,10 +1,10 @@
 package dev.muster.benchmarks.placement;
 
+import dev.muster.sharding.Entity;
 import dev.muster.sharding.PlacementKey;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import java.util.concurrent.CompletionStage;
-import dev.muster.sharding.Entity;
-import dev.muster.sharding.Request;
 
 /** A gateway and its sensors, once with a placement key and once without. A request belongs to one class. */
 final class Sites {
@@ -43,7 +43,6 @@ final class Sites {
         }
     }
 
-    
     static final class Sensor extends Entity<Sensor> {
         record Read() implements Request<Sensor, Long> {}
 
@@ -52,7 +51,6 @@ final class Sites {
         }
     }
 
-    
     static final class Gateway extends Entity<Gateway> {
         private final Waiting<Long> callers = new Waiting<>();
 
