@@ -126,8 +126,8 @@ public final class PlacementRoles {
             if (TypeRoles.parse(member.getRoles()).containsKey(typeName) && !other.equals(separator)) {
                 return Optional.of("the member " + address + " places " + typeName + " by "
                         + TypePlacement.describe(other) + ", but this node by " + TypePlacement.describe(separator)
-                        + ", so both would run the same entities. Use the same @PlacementKey, or first stop all nodes"
-                        + " that host " + typeName);
+                        + ", so both would run the same entities. Use the same @PlacementKey, or first stop the members"
+                        + " that have the other one");
             } else if (needsCoordinator && !member.hasRole(PREFIX)) {
                 return Optional.of("the member " + address + " runs a version of Muster without placement keys, so "
                         + typeName + ", which stores nothing, cannot have a separator yet. Upgrade all nodes first");

@@ -51,6 +51,9 @@ public final class ShardBalancing {
 
         private boolean isSettled;
 
+        /** Why shards last started to move. The types of a group follow after the plan has ended. */
+        private MoveCause moveCause = MoveCause.QUOTA;
+
         CoordinatedType(SortedSet<String> names, PlacementPolicy policy) {
             this.names = names;
             group = names.size() > 1 ? new PlacementGroup(names) : null;
@@ -172,6 +175,9 @@ public final class ShardBalancing {
         long nowNanos = System.nanoTime();
         pollIfDue(type, layout, nowNanos);
         SortedSet<ShardId> due = type.rebalancer.shardsToMove(layout, nowNanos);
+        if (!due.isEmpty()) {
+            type.moveCause = type.rebalancer.moveCause();
+        }
         type.isSettled = due.isEmpty()
                 && layout.moving().isEmpty()
                 && layout.isStable()
@@ -186,7 +192,7 @@ public final class ShardBalancing {
     /** Returns the cause of the moves that {@link #shardsToMove} has just returned, if there were any. */
     synchronized MoveCause moveCause(String typeName) {
         CoordinatedType type = find(typeName);
-        return type == null ? MoveCause.QUOTA : type.rebalancer.moveCause();
+        return type == null ? MoveCause.QUOTA : type.moveCause;
     }
 
     /** Excludes a type whose shards cannot move from load balancing, so that it does not hold up the others. */
