@@ -192,6 +192,11 @@ public final class Database implements AutoCloseable {
         connections.close();
         workers.forEach(worker -> worker.thread().interrupt());
         timer.shutdown();
+        try {
+            connections.awaitClosed(deadlineNanos);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     public boolean isClosed() {

@@ -46,6 +46,9 @@ final class SharedConnections {
     private static final Duration WAIT_INTERVAL = Duration.ofMillis(250);
     private static final int MIN_KEPT = 2;
 
+    /** One for each worker that does not serve views. */
+    private static final int MAX_WITHOUT_VIEWS = 7;
+
     /** The kind of work for which a connection is borrowed. */
     enum Use {
         CONTROL,
@@ -79,6 +82,10 @@ final class SharedConnections {
             return isOpen() && borrowedFor == null;
         }
 
+        private boolean isOccupied() {
+            return session != null || maintainer != null;
+        }
+
         private boolean isConnecting() {
             return session == null && maintainer != null;
         }
@@ -110,6 +117,9 @@ final class SharedConnections {
     private boolean hasServedEntities;
 
     @GuardedBy("this")
+    private boolean hasServedViews;
+
+    @GuardedBy("this")
     private boolean isClosed;
 
     SharedConnections(Database database, PostgresqlSettings settings, NodeThreads threads) {
@@ -134,6 +144,7 @@ final class SharedConnections {
             } else {
                 waiters.addLast(waiter);
                 hasServedEntities = true;
+                hasServedViews |= use == Use.VIEWS;
             }
             dispatch();
         }
@@ -201,6 +212,13 @@ final class SharedConnections {
         dispatch();
     }
 
+    /** Waits until the connections that were free at {@link #close} are closed, so that their pool can be closed next. */
+    synchronized void awaitClosed(long deadlineNanos) throws InterruptedException {
+        while (count(slot -> slot.maintainer != null) > 0 && deadlineNanos - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+        }
+    }
+
     /** Returns a fault if the node has no connection and an attempt hangs. Nothing limits how long a DataSource blocks. */
     synchronized Optional<StoreFault> fault() {
         return hasConnection()
@@ -251,7 +269,7 @@ final class SharedConnections {
             }
         }
         for (Slot slot : slots) {
-            if (slot.session == null && slot.maintainer == null && slot.borrowedFor == null && shouldConnect()) {
+            if (!slot.isOccupied() && slot.borrowedFor == null && shouldConnect()) {
                 maintain(slot, () -> connect(slot));
             }
         }
@@ -282,17 +300,23 @@ final class SharedConnections {
 
     @GuardedBy("this")
     private boolean shouldConnect() {
-        if (!hasConnection()) {
-            // The workers back off between failures. A further attempt starts only if the earlier ones are slow.
-            return !waiters.isEmpty() && count(slot -> slot.isConnecting() && !slot.isOlderThan(CONNECT_INTERVAL)) == 0;
+        // Connections that are being opened or checked count too, because the node keeps all that turn out to work.
+        int occupied = count(Slot::isOccupied);
+        if (occupied >= MAX_WITHOUT_VIEWS && !hasServedViews) {
+            return false;
         }
         int connecting = count(Slot::isConnecting);
+        if (!hasConnection()) {
+            // The workers back off between failures. A further attempt starts only if the earlier ones are slow.
+            return connecting < waiters.size()
+                    && count(slot -> slot.isConnecting() && !slot.isOlderThan(CONNECT_INTERVAL)) == 0;
+        }
         if (System.nanoTime() - refusedNanos < CONNECT_INTERVAL.toNanos() || (refusal != null && connecting > 0)) {
             return false;
         }
         int views = countWorkers(Use.VIEWS);
         int needed = Math.max(1 + countWorkers(Use.ENTITIES) + views, views > 1 ? 1 + 2 * views : 0);
-        return count(Slot::isOpen) + connecting < Math.max(needed, hasServedEntities ? MIN_KEPT : 0);
+        return count(Slot::isOpen) + connecting < needed || (hasServedEntities && occupied < MIN_KEPT);
     }
 
     /** Runs a step that may block on a thread of its own, which has the slot to itself. */
@@ -313,6 +337,7 @@ final class SharedConnections {
     private synchronized void onMaintained(Slot slot) {
         slot.maintainer = null;
         dispatch();
+        notifyAll();
     }
 
     @SuppressWarnings("CatchingUnchecked") // The connection may be user code, and the workers must get a result.
