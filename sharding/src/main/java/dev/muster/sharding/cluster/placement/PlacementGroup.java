@@ -109,7 +109,7 @@ final class PlacementGroup {
     }
 
     private void adopt(ShardLayout layout) {
-        layout.owners().forEach(table::putIfAbsent);
+        layout.owners().forEach((shard, owner) -> table.putIfAbsent(shard, owner));
     }
 
     private void assignMissing(SortedSet<ShardId> shards, PlacementPolicy policy, ShardLayout layout) {

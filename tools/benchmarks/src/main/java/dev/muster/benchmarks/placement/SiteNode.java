@@ -82,6 +82,6 @@ public final class SiteNode {
     private Supplier<CompletionStage<Long>> surveyOf(String id, boolean isKeyed) {
         EntityRef<KeyedGateway> keyed = node.entity(KeyedGateway.class, id);
         EntityRef<Gateway> plain = node.entity(Gateway.class, id);
-        return isKeyed ? () -> keyed.ask(new KeyedGateway.Survey()) : () -> plain.ask(new Gateway.Survey());
+        return isKeyed ? () -> keyed.ask(new KeyedGateway.KeyedSurvey()) : () -> plain.ask(new Gateway.Survey());
     }
 }

@@ -12,10 +12,10 @@ final class Sites {
 
     @PlacementKey(group = "site", separator = "/")
     static final class KeyedSensor extends Entity<KeyedSensor> {
-        record Read() implements Request<KeyedSensor, Long> {}
+        record KeyedRead() implements Request<KeyedSensor, Long> {}
 
         KeyedSensor() {
-            on(Read.class, read -> reply(1L));
+            on(KeyedRead.class, read -> reply(1L));
         }
     }
 
@@ -23,23 +23,23 @@ final class Sites {
     static final class KeyedGateway extends Entity<KeyedGateway> {
         private final Waiting<Long> callers = new Waiting<>();
 
-        record Survey() implements Request<KeyedGateway, Long> {}
+        record KeyedSurvey() implements Request<KeyedGateway, Long> {}
 
-        record Surveyed(long sum) implements Request<KeyedGateway, Void> {}
+        record KeyedSurveyed(long sum) implements Request<KeyedGateway, Void> {}
 
         KeyedGateway() {
-            on(Survey.class, survey -> {
-                pipe(read("/1").thenCombine(read("/2"), Long::sum), Surveyed::new);
+            on(KeyedSurvey.class, survey -> {
+                pipe(read("/1").thenCombine(read("/2"), Long::sum), KeyedSurveyed::new);
                 return replyLater(callers);
             });
-            on(Surveyed.class, surveyed -> {
+            on(KeyedSurveyed.class, surveyed -> {
                 callers.replyAll(surveyed.sum());
                 return done();
             });
         }
 
         private CompletionStage<Long> read(String sensor) {
-            return entity(KeyedSensor.class, id() + sensor).ask(new KeyedSensor.Read());
+            return entity(KeyedSensor.class, id() + sensor).ask(new KeyedSensor.KeyedRead());
         }
     }
 
