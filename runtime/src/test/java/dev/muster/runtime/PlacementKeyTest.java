@@ -43,7 +43,7 @@ class PlacementKeyTest {
         record Ping() implements Request<Gateway, Void> {}
 
         Gateway() {
-            on(Ping.class, ping -> done());
+            on(Gateway.Ping.class, ping -> done());
         }
     }
 
@@ -52,7 +52,7 @@ class PlacementKeyTest {
         record Ping() implements Request<Device, Void> {}
 
         Device() {
-            on(Ping.class, ping -> done());
+            on(Device.Ping.class, ping -> done());
         }
     }
 
@@ -61,7 +61,7 @@ class PlacementKeyTest {
         record Ping() implements Request<UnkeyedDevice, Void> {}
 
         UnkeyedDevice() {
-            on(Ping.class, ping -> done());
+            on(UnkeyedDevice.Ping.class, ping -> done());
         }
     }
 
