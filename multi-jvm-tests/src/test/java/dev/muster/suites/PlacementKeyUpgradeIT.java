@@ -57,7 +57,7 @@ class PlacementKeyUpgradeIT {
         record Locate() implements Request<Lobby, Long> {}
 
         Lobby() {
-            on(Locate.class, locate -> reply(ProcessHandle.current().pid()));
+            on(Lobby.Locate.class, locate -> reply(ProcessHandle.current().pid()));
         }
     }
 
