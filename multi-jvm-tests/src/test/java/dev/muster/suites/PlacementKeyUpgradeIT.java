@@ -48,7 +48,7 @@ class PlacementKeyUpgradeIT {
 
         Gateway() {
             super(0);
-            on(Locate.class, locate -> reply(ProcessHandle.current().pid()));
+            on(Gateway.Locate.class, locate -> reply(ProcessHandle.current().pid()));
         }
     }
 
