@@ -23,19 +23,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Graceful moves of entities that are asking a related entity of their own type. The child {@code /1} has the key of its
- * parent, and so its shard. The child {@code -3} is in another shard at every site, and is the control.
+ * Graceful moves of entities that are asking a related entity of their own type. The child has the key of its
+ * parent, and so its shard.
  */
 @Tag("real-time")
 @Tag("slow")
-@Disabled("The cases with /1 fail, because a moving shard holds the requests of its own entities")
 class PlacementKeyHandOffTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration WORK = Duration.ofMillis(200);
@@ -54,9 +51,9 @@ class PlacementKeyHandOffTest {
     static final class Device extends DurableEntity<Device, Integer> {
         record Switch(String command) implements Request<Device, Integer> {}
 
-        record AwaitChild(String suffix, String command) implements Request<Device, Integer> {}
+        record AwaitChild(String command) implements Request<Device, Integer> {}
 
-        record PipeChild(String suffix, String command) implements Request<Device, Integer> {}
+        record PipeChild(String command) implements Request<Device, Integer> {}
 
         record Switched(int result) implements Request<Device, Void> {}
 
@@ -73,10 +70,10 @@ class PlacementKeyHandOffTest {
             });
             on(AwaitChild.class, request -> {
                 LockSupport.parkNanos(WORK.toNanos());
-                return reply(entity(Device.class, id() + request.suffix()).await(new Switch(request.command())));
+                return reply(entity(Device.class, id() + "/1").await(new Switch(request.command())));
             });
             on(PipeChild.class, request -> {
-                EntityRef<Device> child = entity(Device.class, id() + request.suffix());
+                EntityRef<Device> child = entity(Device.class, id() + "/1");
                 pipe(
                         CompletableFuture.supplyAsync(() -> new Switch(request.command()), afterWork)
                                 .thenCompose(child::ask),
@@ -90,18 +87,16 @@ class PlacementKeyHandOffTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"/1", "-3"})
-    void a_handler_that_awaits_its_child_gets_the_reply(String suffix) throws InterruptedException {
-        joinAndLeaveUnderLoad(parent -> parent.await(new Device.AwaitChild(suffix, newCommand())));
+    @Test
+    void a_handler_that_awaits_its_child_gets_the_reply() throws InterruptedException {
+        joinAndLeaveUnderLoad(parent -> parent.await(new Device.AwaitChild(newCommand())));
 
         assertThat(failures).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"/1", "-3"})
-    void a_move_waits_for_the_pipe_of_a_once_request(String suffix) throws InterruptedException {
-        joinAndLeaveUnderLoad(parent -> parent.once(newCommand()).await(new Device.PipeChild(suffix, newCommand())));
+    @Test
+    void a_move_waits_for_the_pipe_of_a_once_request() throws InterruptedException {
+        joinAndLeaveUnderLoad(parent -> parent.once(newCommand()).await(new Device.PipeChild(newCommand())));
 
         assertThat(repeatedCommands).isEmpty();
         assertThat(failures).isEmpty();

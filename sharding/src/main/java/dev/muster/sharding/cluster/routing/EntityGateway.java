@@ -34,8 +34,13 @@ public interface EntityGateway extends AskTarget {
             return send(delivery, cachedActivation);
         }
 
-        /** Notes that an entity sends through this route, so that its requests stay in order if it moves. */
-        default void addSender(String entityType, String entityId) {}
+        /**
+         * Notes that an entity sends through this route, so that its requests stay in order if it moves. Returns
+         * whether it belongs to this route's shard.
+         */
+        default boolean addSender(String entityType, String entityId) {
+            return false;
+        }
     }
 
     /** The gateways of one node. */

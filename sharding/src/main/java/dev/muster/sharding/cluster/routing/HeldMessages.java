@@ -5,7 +5,9 @@ import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.IdempotentCalls;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -21,7 +23,11 @@ final class HeldMessages {
     private final MemoryBudget budget;
     private final IdempotentCalls calls;
     private final Counts ofType;
+    /** The recipients of the handed-back requests that come from the shard's own entities. */
+    private final Set<String> ownRecipients = new HashSet<>(0);
+
     private long unsentBytes;
+    private int unsentOwnCount;
 
     /** The held messages of all shards of an entity type. Those that were handed back have no limit. */
     record Counts(int limit, AtomicInteger unsent, AtomicInteger handedBack) {
@@ -52,6 +58,7 @@ final class HeldMessages {
             return false;
         }
         unsentBytes += bytes;
+        unsentOwnCount += isOwn(delivery) ? 1 : 0;
         budget.charge(MemoryUse.UNSENT_REQUESTS, bytes);
         delivery.markWaiting();
         return unsent.add(delivery);
@@ -65,6 +72,31 @@ final class HeldMessages {
         ofType.handedBack().incrementAndGet();
         budget.charge(MemoryUse.QUEUED, delivery.estimatedBytes());
         handedBack.add(delivery);
+        if (isOwn(delivery)) {
+            ownRecipients.add(delivery.entityId());
+        }
+    }
+
+    /** Returns whether an entity has handed back a request from its own shard, which no later one may overtake. */
+    boolean hasHandedBackOwnRequest(String entityId) {
+        return ownRecipients.contains(entityId);
+    }
+
+    /** Removes and passes on the requests that the shard's own entities have sent to one of them, in order. */
+    void drainOwnRequestsTo(String entityId, Consumer<RequestDelivery> target) {
+        if (unsentOwnCount > 0) {
+            removeUnsentIf(delivery -> {
+                boolean isMatch = isOwn(delivery) && delivery.entityId().equals(entityId);
+                if (isMatch && delivery.tryEndWaiting()) {
+                    target.accept(delivery);
+                }
+                return isMatch;
+            });
+        }
+    }
+
+    private static boolean isOwn(RequestDelivery delivery) {
+        return delivery.origin() != RequestDelivery.Origin.ELSEWHERE;
     }
 
     /** Discards the asks that are no longer waiting. A returned idempotent request outlasts its attempt. */
@@ -75,6 +107,7 @@ final class HeldMessages {
 
     /** Removes all requests and passes on those that are waiting, in the order in which they were sent. */
     void drainTo(Consumer<RequestDelivery> target) {
+        ownRecipients.clear();
         Consumer<RequestDelivery> renewing = calls.renewing(target);
         removeHandedBackIf(delivery -> {
             renewing.accept(delivery);
@@ -106,6 +139,7 @@ final class HeldMessages {
             if (tryTake.test(next)) {
                 ofType.unsent().decrementAndGet();
                 unsentBytes -= next.estimatedBytes();
+                unsentOwnCount -= isOwn(next) ? 1 : 0;
                 budget.release(MemoryUse.UNSENT_REQUESTS, next.estimatedBytes());
             } else {
                 unsent.add(next);

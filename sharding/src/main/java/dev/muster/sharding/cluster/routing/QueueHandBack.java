@@ -46,7 +46,7 @@ final class QueueHandBack {
     }
 
     private boolean tryHandBack(RequestDelivery delivery, Set<NodeId> members) {
-        if (!hasNextOwner) {
+        if (!hasNextOwner || router.staysWithShard(delivery)) {
             return false;
         }
         if (!(delivery.replyTo() instanceof RemoteSender sender)) {

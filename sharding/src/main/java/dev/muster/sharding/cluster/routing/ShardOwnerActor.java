@@ -43,6 +43,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private final ShardRouter router;
     private final ShardingNode node;
     private final String typeName;
+    private final Duration stopDeadline;
     private final OwnershipEpoch ownership;
     private final ShardHost host;
     /**
@@ -98,6 +99,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         LATE,
         /** The entities have had their time to work off their queues. */
         HAND_BACK,
+        /** The entities have had their time to finish asking each other. */
+        STOP_DEADLINE,
         /** The wait for the senders to confirm the hand-back has timed out. */
         UNCONFIRMED,
         /** The possible next owners wait for the last requests that the shard's entities have sent. */
@@ -111,6 +114,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.router = region.router(ShardId.parse(getSelf().path().name()));
         this.node = region.node();
         this.typeName = region.typeContext().typeName();
+        this.stopDeadline = region.typeContext().settings().stopDeadline();
         this.ownership = new OwnershipEpoch(node.self(), node.nextEpoch(), OutboundStreams.PER_NODE, HAND_OFF_TIMEOUTS);
         this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
         this.storageActors = new ShardStorageActors(
@@ -195,6 +199,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .matchEquals(Signal.LATE, late -> beginStop())
                 .match(SendersDrained.class, drained -> passivateAll())
                 .matchEquals(Signal.HAND_BACK, due -> startHandBack())
+                .matchEquals(Signal.STOP_DEADLINE, due -> handBackOwnAsks())
                 .match(ShardHost.AllPassivated.class, allPassivated -> onAllPassivated())
                 .match(HandBackConfirmed.class, this::onHandBackConfirmed)
                 .matchEquals(Signal.NEXT_OWNERS_WAITING, waiting -> {
@@ -239,6 +244,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         if (!isPassivating) {
             isPassivating = true;
             getTimers().startSingleTimer(Signal.HAND_BACK, Signal.HAND_BACK, ShardHost.QUEUE_GRACE_PERIOD);
+            getTimers().startSingleTimer(Signal.STOP_DEADLINE, Signal.STOP_DEADLINE, stopDeadline);
             host.passivateAll();
         }
     }
@@ -249,8 +255,15 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         host.handBackQueues(handBack.among(handBackMembers));
     }
 
+    private void handBackOwnAsks() {
+        router.holdOwnAsks();
+        if (handBack != null) {
+            host.handBackQueues(handBack.among(handBackMembers));
+        }
+    }
+
     private void onAllPassivated() {
-        if (hasPassivatedAll) {
+        if (hasPassivatedAll || !router.closeIfEmpty(host)) {
             return;
         }
         hasPassivatedAll = true;

@@ -20,11 +20,13 @@ import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestDelivery.Origin;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -60,6 +62,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     private volatile @Nullable ShardHost host;
     /** The host whose entities are being stopped, from {@link #detachHost} until its owner actor has stopped. */
     private volatile @Nullable ShardHost stoppingHost;
+
+    /** The host that takes the asks of its own entities while the route is closed. */
+    @GuardedBy("this")
+    private @Nullable ShardHost hostOfOwnAsks;
     /**
      * A prepare request to pass to the owner actor once it starts. It is discarded if the coordinator's round has timed
      * out by then.
@@ -138,11 +144,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     }
 
     @Override
-    public void addSender(String entityType, String entityId) {
+    public boolean addSender(String entityType, String entityId) {
         EntityRegion senders = region.node().gateway(entityType);
-        if (senders != null) {
-            senders.router(entityId).recipients.add(this);
+        if (senders == null) {
+            return false;
         }
+        ShardRouter source = senders.router(entityId);
+        source.recipients.add(this);
+        return source == this;
     }
 
     /** Returns and forgets the routers that the shard's entities have used. They must all have stopped. */
@@ -402,6 +411,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     /** Called when the shard starts on this node. */
     synchronized void attachHost(ShardHost started) {
         host = started;
+        hostOfOwnAsks = started;
         if (deferredPrepare != null
                 && System.nanoTime() - deferredSinceNanos < HandOffCoordinator.ROUND_TIMEOUT.toNanos()) {
             started.ownerActor().tell(deferredPrepare, ActorRef.noSender());
@@ -435,6 +445,30 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         });
         gate.afterGracePeriod(
                 () -> stopping.ownerActor().tell(ShardOwnerActor.SendersDrained.INSTANCE, ActorRef.noSender()));
+    }
+
+    /**
+     * Returns whether a request is handled here even if the shard is moving. The move waits for its sender, which may
+     * be waiting for the reply.
+     */
+    synchronized boolean staysWithShard(RequestDelivery delivery) {
+        return delivery.origin() == Origin.SAME_SHARD_AWAITED
+                && hostOfOwnAsks != null
+                && !heldMessages.hasHandedBackOwnRequest(delivery.entityId());
+    }
+
+    /** Makes the asks of the stopping shard's own entities go to the next owner, like all other requests. */
+    synchronized void holdOwnAsks() {
+        hostOfOwnAsks = null;
+    }
+
+    /** Returns whether the stopping host has no entities, and if so ensures that no ask activates one. */
+    synchronized boolean closeIfEmpty(ShardHost stopping) {
+        boolean isEmpty = stopping.activations().isEmpty();
+        if (isEmpty) {
+            holdOwnAsks();
+        }
+        return isEmpty;
     }
 
     synchronized long heldTellCount() {
@@ -512,6 +546,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     /** Called after the last entity and the owner actor have stopped. */
     void onShardStopped() {
+        holdOwnAsks();
         stoppingHost = null;
         recordHandOffResult(EntityStep.Result.SUCCESS);
     }
@@ -584,6 +619,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             if (target != holdTarget) {
                 return target.deliver(delivery);
             }
+            if (staysWithShard(delivery)) {
+                applyOutputs(route.onMessageHeld(System.nanoTime())); // Opens the route, unless the shard is moving.
+                return deliverOwnAsk(Objects.requireNonNull(hostOfOwnAsks), delivery);
+            }
             if (!heldMessages.offer(delivery, mayOverdraw)) {
                 return region.hasNoHost()
                         ? region.describeNoHost() + "; the limit of held messages is reached"
@@ -597,6 +636,19 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             applyOutputs(route.onMessageHeld(System.nanoTime()));
             return null;
         }
+    }
+
+    /** Delivers an ask behind the tells that the shard's entities have sent to its recipient since the route closed. */
+    @GuardedBy("this")
+    private @Nullable String deliverOwnAsk(ShardHost localHost, RequestDelivery ask) {
+        if (localHost.admit(ask, localHost.findOpenActivation(ask.entityId(), null)) != Admission.ACCEPTED) {
+            return "its queue is too long";
+        }
+        heldMessages.drainOwnRequestsTo(
+                ask.entityId(),
+                earlier -> localHost.deliverEvenIfStopping(earlier.withOrigin(Origin.SAME_SHARD_AWAITED)));
+        localHost.deliverEvenIfStopping(ask);
+        return null;
     }
 
     /**

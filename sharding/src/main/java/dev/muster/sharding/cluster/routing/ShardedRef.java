@@ -29,6 +29,7 @@ import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestDelivery.Origin;
 import dev.muster.sharding.foundation.request.RequestDelivery.Purpose;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.subscription.Feeds;
@@ -354,7 +355,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             return failBeforeSending(noLeaseException(), activity);
         }
-        registerSender();
+        Origin origin = registerSender() ? Origin.SAME_SHARD_AWAITED : Origin.ELSEWHERE;
         EntityTypeContext type = gateway.typeContext();
         RequestDelivery content;
         try {
@@ -367,8 +368,10 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
-        RequestDelivery delivery =
-                content.withPurpose(purpose).withContext(ofCall).withReplyTo(pending);
+        RequestDelivery delivery = content.withPurpose(purpose)
+                .withContext(ofCall)
+                .withOrigin(origin)
+                .withReplyTo(pending);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (send != null) {
                 send.accept(delivery);
@@ -395,7 +398,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             throw noLeaseException();
         }
-        registerSender();
+        Origin origin = registerSender() ? Origin.SAME_SHARD : Origin.ELSEWHERE;
         String trace = gateway.observer().traceTell(id, request.getClass());
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
@@ -403,16 +406,16 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                         : gateway.tellRetrier();
         RequestDelivery delivery = gateway.typeContext()
                 .toDelivery(id, request, replyTo, null, trace)
-                .withContext(contextToSend());
+                .withContext(contextToSend())
+                .withOrigin(origin);
         if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
             send(delivery);
         }
     }
 
-    private void registerSender() {
-        if (sender != null) {
-            route.addSender(sender.typeName(), sender.id());
-        }
+    /** Returns whether the sender is another entity of the same shard. */
+    private boolean registerSender() {
+        return sender != null && route.addSender(sender.typeName(), sender.id()) && !id.equals(sender.id());
     }
 
     private boolean maySend() {

@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A thread must enter the shard's gate before it looks up this host to deliver a request. So once the gate is closed
  * and all such threads have exited it, no request can activate another entity, and the active ones can be passivated.
+ * Only {@link #deliverEvenIfStopping} is exempt.
  */
 public final class ShardHost {
     /** Allowed under any budget, because an entity's first request may wait for another entity to start. */
@@ -216,6 +217,17 @@ public final class ShardHost {
                 return activation;
             }
             activations.remove(activation.entityId(), activation);
+        }
+    }
+
+    /**
+     * Delivers a request from outside the gate. If the shard is stopping, the entity passivates again afterward, so an
+     * earlier {@link AllPassivated} may no longer be true.
+     */
+    public void deliverEvenIfStopping(RequestDelivery delivery) {
+        Activation activation = deliver(delivery);
+        if (shard.isStopping()) {
+            activation.tell(Control.PASSIVATE);
         }
     }
 

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param payloadBytes the estimated memory of the request itself
  * @param context the sender's context
  * @param purpose what the sender has declared about an ask without a key
+ * @param origin how the sender is related to the recipient, which is not sent to other nodes
  */
 public record RequestDelivery(
         String entityType,
@@ -29,7 +30,17 @@ public record RequestDelivery(
         String trace,
         int payloadBytes,
         RequestContext context,
-        Purpose purpose) {
+        Purpose purpose,
+        Origin origin) {
+    /** Decides whether a request stays with a shard that is moving. */
+    public enum Origin {
+        ELSEWHERE,
+        /** A tell from another entity of the recipient's shard. */
+        SAME_SHARD,
+        /** An ask from such an entity, or a tell that precedes one. The sender may not stop until it is handled. */
+        SAME_SHARD_AWAITED
+    }
+
     /** Why an ask is sent. */
     public enum Purpose {
         CALL,
@@ -59,7 +70,17 @@ public record RequestDelivery(
             @Nullable DeliveryKey key,
             String trace,
             int payloadBytes) {
-        this(entityType, entityId, request, replyTo, key, trace, payloadBytes, RequestContext.empty(), Purpose.CALL);
+        this(
+                entityType,
+                entityId,
+                request,
+                replyTo,
+                key,
+                trace,
+                payloadBytes,
+                RequestContext.empty(),
+                Purpose.CALL,
+                Origin.ELSEWHERE);
     }
 
     /** Creates a delivery for a request that is encoded or has no large components. */
@@ -95,19 +116,26 @@ public record RequestDelivery(
 
     public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
         return new RequestDelivery(
-                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, purpose);
+                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, purpose, origin);
     }
 
     RequestDelivery withKey(DeliveryKey newKey) {
         return new RequestDelivery(
-                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, purpose);
+                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, purpose, origin);
     }
 
     public RequestDelivery withPurpose(Purpose newPurpose) {
         return newPurpose == purpose
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, newPurpose);
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, newPurpose, origin);
+    }
+
+    public RequestDelivery withOrigin(Origin newOrigin) {
+        return newOrigin == origin
+                ? this
+                : new RequestDelivery(
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, purpose, newOrigin);
     }
 
     public boolean isQuery() {
@@ -118,7 +146,7 @@ public record RequestDelivery(
         return newContext.isEmpty() && context.isEmpty()
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, newContext, purpose);
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, newContext, purpose, origin);
     }
 
     /** Returns what the memory budget is charged while this request waits. */
