@@ -18,18 +18,20 @@ public record LoadReport(
         shardsInUse = List.copyOf(shardsInUse);
     }
 
-    /** Adds up the reports of one host on several types, as if their shards with equal numbers were one. */
+    /** Adds up the reports of one host on several types, as if equal shard numbers and equal ids were one. */
     static LoadReport sumOf(Collection<LoadReport> reports) {
         Map<ShardId, Double> rates = new TreeMap<>();
         reports.forEach(
                 report -> report.shardsInUse.forEach(rate -> rates.merge(rate.shard(), rate.perSecond(), Double::sum)));
         BusiestEntity busiest = null;
         double busiestRate = 0;
+        Map<String, Double> ratesById = new TreeMap<>();
         for (LoadReport report : reports) {
             BusiestEntity entity = report.busiestEntity;
             for (ShardRate shard : report.shardsInUse) {
                 if (entity != null && shard.shard().equals(entity.shard())) {
-                    double rate = shard.perSecond() * entity.percentOfShard() / 100;
+                    double rate = ratesById.merge(
+                            entity.id(), shard.perSecond() * entity.percentOfShard() / 100, Double::sum);
                     if (rate > busiestRate) {
                         busiestRate = rate;
                         double percent = 100 * rate / rates.getOrDefault(entity.shard(), rate);

@@ -113,6 +113,16 @@ class PlacementGroupTest {
                         List.of(new LoadReport.ShardRate(shard, 400)), new LoadReport.BusiestEntity("a", shard, 60)));
     }
 
+    @Test
+    void entities_with_one_id_are_one_hot_key() {
+        ShardId shard = ShardId.parse("1");
+        LoadReport ofEachType = new LoadReport(
+                List.of(new LoadReport.ShardRate(shard, 100)), new LoadReport.BusiestEntity("a", shard, 90));
+
+        assertThat(LoadReport.sumOf(List.of(ofEachType, ofEachType, ofEachType)).busiestEntity())
+                .isEqualTo(new LoadReport.BusiestEntity("a", shard, 90));
+    }
+
     private static ShardBalancing newCoordinator() {
         ShardBalancing created = new ShardBalancing(ConfigFactory.load(), (address, type) -> {}, type -> false);
         created.placeTogether(TYPES, POLICY);
