@@ -165,8 +165,7 @@ public record EntitySettings(
 
     /**
      * Returns a copy that sets how long an entity may take to stop when its shard moves. An entity that takes longer is
-     * reported in the log. From then on, the asks among the shard's entities go to its next owner. Choose a value above
-     * your slowest write.
+     * reported in the log. Choose a value above your slowest write.
      *
      * @param deadline from 100 ms to 1 hour; the default is 10 s
      */

@@ -5,7 +5,10 @@ import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.IdempotentCalls;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,11 +26,7 @@ final class HeldMessages {
     private final MemoryBudget budget;
     private final IdempotentCalls calls;
     private final Counts ofType;
-    /** The recipients of the handed-back requests that come from the shard's own entities. */
-    private final Set<String> ownRecipients = new HashSet<>(0);
-
     private long unsentBytes;
-    private int unsentOwnCount;
 
     /** The held messages of all shards of an entity type. Those that were handed back have no limit. */
     record Counts(int limit, AtomicInteger unsent, AtomicInteger handedBack) {
@@ -58,7 +57,6 @@ final class HeldMessages {
             return false;
         }
         unsentBytes += bytes;
-        unsentOwnCount += isOwn(delivery) ? 1 : 0;
         budget.charge(MemoryUse.UNSENT_REQUESTS, bytes);
         delivery.markWaiting();
         return unsent.add(delivery);
@@ -72,31 +70,6 @@ final class HeldMessages {
         ofType.handedBack().incrementAndGet();
         budget.charge(MemoryUse.QUEUED, delivery.estimatedBytes());
         handedBack.add(delivery);
-        if (isOwn(delivery)) {
-            ownRecipients.add(delivery.entityId());
-        }
-    }
-
-    /** Returns whether an entity has handed back a request from its own shard, which no later one may overtake. */
-    boolean hasHandedBackOwnRequest(String entityId) {
-        return ownRecipients.contains(entityId);
-    }
-
-    /** Removes and passes on the requests that the shard's own entities have sent to one of them, in order. */
-    void drainOwnRequestsTo(String entityId, Consumer<RequestDelivery> target) {
-        if (unsentOwnCount > 0) {
-            removeUnsentIf(delivery -> {
-                boolean isMatch = isOwn(delivery) && delivery.entityId().equals(entityId);
-                if (isMatch && delivery.tryEndWaiting()) {
-                    target.accept(delivery);
-                }
-                return isMatch;
-            });
-        }
-    }
-
-    private static boolean isOwn(RequestDelivery delivery) {
-        return delivery.origin() != RequestDelivery.Origin.ELSEWHERE;
     }
 
     /** Discards the asks that are no longer waiting. A returned idempotent request outlasts its attempt. */
@@ -107,7 +80,6 @@ final class HeldMessages {
 
     /** Removes all requests and passes on those that are waiting, in the order in which they were sent. */
     void drainTo(Consumer<RequestDelivery> target) {
-        ownRecipients.clear();
         Consumer<RequestDelivery> renewing = calls.renewing(target);
         removeHandedBackIf(delivery -> {
             renewing.accept(delivery);
@@ -119,6 +91,44 @@ final class HeldMessages {
             }
             return true;
         });
+    }
+
+    /**
+     * Removes the asks that {@code isUrgent} selects among those from the shard's own entities, together with the
+     * other requests from the same sender to the same recipient. Returns those that are waiting, in order.
+     */
+    List<RequestDelivery> takeSiblingAsks(Predicate<RequestDelivery> isUrgent) {
+        Set<List<String>> pairs = new HashSet<>();
+        unsent.stream().filter(HeldMessages::isSiblingAsk).filter(isUrgent).forEach(ask -> pairs.add(pairOf(ask)));
+        if (pairs.isEmpty()) {
+            return List.of();
+        }
+        handedBack.stream()
+                .filter(earlier -> earlier.siblingId() != null)
+                .forEach(earlier -> pairs.remove(pairOf(earlier)));
+        List<RequestDelivery> taken = new ArrayList<>();
+        removeUnsentIf(delivery -> {
+            boolean isTaken = delivery.siblingId() != null && pairs.contains(pairOf(delivery));
+            if (isTaken && !delivery.replyTo().isFinished() && delivery.tryEndWaiting()) {
+                taken.add(delivery);
+            }
+            return isTaken;
+        });
+        return taken;
+    }
+
+    boolean hasSiblingAsks() {
+        return unsent.stream().anyMatch(HeldMessages::isSiblingAsk);
+    }
+
+    static boolean isSiblingAsk(RequestDelivery delivery) {
+        return delivery.siblingId() != null
+                && !delivery.replyTo().isOneWay()
+                && !delivery.replyTo().isFinished();
+    }
+
+    private static List<String> pairOf(RequestDelivery delivery) {
+        return List.of(Objects.requireNonNull(delivery.siblingId()), delivery.entityId());
     }
 
     private void removeHandedBackIf(Predicate<RequestDelivery> tryTake) {
@@ -139,7 +149,6 @@ final class HeldMessages {
             if (tryTake.test(next)) {
                 ofType.unsent().decrementAndGet();
                 unsentBytes -= next.estimatedBytes();
-                unsentOwnCount -= isOwn(next) ? 1 : 0;
                 budget.release(MemoryUse.UNSENT_REQUESTS, next.estimatedBytes());
             } else {
                 unsent.add(next);

@@ -39,14 +39,16 @@ final class QueueHandBack {
     /**
      * Returns the function that hands a request back, given the members that have not been removed. It returns false if
      * the request has to be handled here, because nobody would pass it on.
+     *
+     * @param keepsSiblings whether the requests between the shard's entities stay too
      */
-    Predicate<RequestDelivery> among(Set<NodeId> members) {
+    Predicate<RequestDelivery> among(Set<NodeId> members, boolean keepsSiblings) {
         Set<NodeId> fixed = Set.copyOf(members);
-        return delivery -> tryHandBack(delivery, fixed);
+        return delivery -> !(keepsSiblings && delivery.siblingId() != null) && tryHandBack(delivery, fixed);
     }
 
     private boolean tryHandBack(RequestDelivery delivery, Set<NodeId> members) {
-        if (!hasNextOwner || router.staysWithShard(delivery)) {
+        if (!hasNextOwner) {
             return false;
         }
         if (!(delivery.replyTo() instanceof RemoteSender sender)) {

@@ -11,6 +11,7 @@ import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
+import dev.muster.sharding.core.entity.ShardContext;
 import dev.muster.sharding.core.shard.OverdueWork;
 import dev.muster.sharding.core.shard.ShardHost;
 import java.time.Duration;
@@ -37,13 +38,13 @@ import org.slf4j.Logger;
 final class ShardOwnerActor extends AbstractActorWithTimers implements OwnershipOutput.Handler {
     private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
     private static final Duration TICK = Duration.ofMillis(5);
+    private static final Duration SIBLING_POLL_INTERVAL = Duration.ofMillis(20);
     private static final OwnershipEpoch.Timeouts HAND_OFF_TIMEOUTS = new OwnershipEpoch.Timeouts(
             ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos(), ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos());
 
     private final ShardRouter router;
     private final ShardingNode node;
     private final String typeName;
-    private final Duration stopDeadline;
     private final OwnershipEpoch ownership;
     private final ShardHost host;
     /**
@@ -59,6 +60,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     private final Set<NodeId> handBackMembers = new HashSet<>();
     private boolean isPassivating;
+    private boolean servesSiblings = true;
     private boolean hasPassivatedAll;
     private boolean areNextOwnersWaiting;
 
@@ -99,8 +101,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         LATE,
         /** The entities have had their time to work off their queues. */
         HAND_BACK,
+        /** The router holds an ask from one of the shard's entities to another. */
+        SIBLING_ASK,
         /** The entities have had their time to finish asking each other. */
-        STOP_DEADLINE,
+        SIBLINGS_LATE,
         /** The wait for the senders to confirm the hand-back has timed out. */
         UNCONFIRMED,
         /** The possible next owners wait for the last requests that the shard's entities have sent. */
@@ -114,7 +118,6 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.router = region.router(ShardId.parse(getSelf().path().name()));
         this.node = region.node();
         this.typeName = region.typeContext().typeName();
-        this.stopDeadline = region.typeContext().settings().stopDeadline();
         this.ownership = new OwnershipEpoch(node.self(), node.nextEpoch(), OutboundStreams.PER_NODE, HAND_OFF_TIMEOUTS);
         this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
         this.storageActors = new ShardStorageActors(
@@ -199,7 +202,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .matchEquals(Signal.LATE, late -> beginStop())
                 .match(SendersDrained.class, drained -> passivateAll())
                 .matchEquals(Signal.HAND_BACK, due -> startHandBack())
-                .matchEquals(Signal.STOP_DEADLINE, due -> handBackOwnAsks())
+                .matchEquals(Signal.SIBLING_ASK, held -> serveSiblings())
+                .matchEquals(Signal.SIBLINGS_LATE, due -> stopServingSiblings())
                 .match(ShardHost.AllPassivated.class, allPassivated -> onAllPassivated())
                 .match(HandBackConfirmed.class, this::onHandBackConfirmed)
                 .matchEquals(Signal.NEXT_OWNERS_WAITING, waiting -> {
@@ -244,7 +248,11 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         if (!isPassivating) {
             isPassivating = true;
             getTimers().startSingleTimer(Signal.HAND_BACK, Signal.HAND_BACK, ShardHost.QUEUE_GRACE_PERIOD);
-            getTimers().startSingleTimer(Signal.STOP_DEADLINE, Signal.STOP_DEADLINE, stopDeadline);
+            getTimers()
+                    .startSingleTimer(
+                            Signal.SIBLINGS_LATE,
+                            Signal.SIBLINGS_LATE,
+                            Duration.ofNanos(ShardContext.HAND_OFF_GRACE_NANOS));
             host.passivateAll();
         }
     }
@@ -252,21 +260,29 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private void startHandBack() {
         handBack = new QueueHandBack(router, ownership.epoch());
         handBackMembers.addAll(node.members());
-        host.handBackQueues(handBack.among(handBackMembers));
+        host.handBackQueues(handBack.among(handBackMembers, servesSiblings));
     }
 
-    private void handBackOwnAsks() {
-        router.holdOwnAsks();
+    private void serveSiblings() {
+        if (servesSiblings && router.deliverAwaitedAsks(host)) {
+            getTimers().startSingleTimer(Signal.SIBLING_ASK, Signal.SIBLING_ASK, SIBLING_POLL_INTERVAL);
+        }
+    }
+
+    private void stopServingSiblings() {
+        servesSiblings = false;
+        host.stopAwaitingSiblings();
         if (handBack != null) {
-            host.handBackQueues(handBack.among(handBackMembers));
+            host.handBackQueues(handBack.among(handBackMembers, servesSiblings));
         }
     }
 
     private void onAllPassivated() {
-        if (hasPassivatedAll || !router.closeIfEmpty(host)) {
+        if (hasPassivatedAll || !host.activations().isEmpty()) {
             return;
         }
         hasPassivatedAll = true;
+        servesSiblings = false;
         if (handBack != null) {
             handBack.sendMarkers();
             getTimers().startSingleTimer(Signal.UNCONFIRMED, Signal.UNCONFIRMED, timeoutForSenders());
@@ -289,7 +305,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         if (handBack != null) {
             handBack.onMemberRemoved(removed);
             if (handBackMembers.remove(removed)) {
-                host.handBackQueues(handBack.among(handBackMembers));
+                host.handBackQueues(handBack.among(handBackMembers, servesSiblings));
             }
             stopIfConfirmed();
         }

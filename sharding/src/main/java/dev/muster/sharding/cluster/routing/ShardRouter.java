@@ -20,13 +20,11 @@ import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.RequestDelivery.Origin;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -62,10 +60,6 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     private volatile @Nullable ShardHost host;
     /** The host whose entities are being stopped, from {@link #detachHost} until its owner actor has stopped. */
     private volatile @Nullable ShardHost stoppingHost;
-
-    /** The host that takes the asks of its own entities while the route is closed. */
-    @GuardedBy("this")
-    private @Nullable ShardHost hostOfOwnAsks;
     /**
      * A prepare request to pass to the owner actor once it starts. It is discarded if the coordinator's round has timed
      * out by then.
@@ -78,6 +72,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     @GuardedBy("this")
     private long heldSinceNanos;
+
+    /** The host whose owner actor has been told of a held ask between two of its entities, and has not looked yet. */
+    @GuardedBy("this")
+    private @Nullable ShardHost notifiedHost;
 
     /** The target that the route was last opened to, even if it has been closed since. */
     @GuardedBy("this")
@@ -411,7 +409,6 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     /** Called when the shard starts on this node. */
     synchronized void attachHost(ShardHost started) {
         host = started;
-        hostOfOwnAsks = started;
         if (deferredPrepare != null
                 && System.nanoTime() - deferredSinceNanos < HandOffCoordinator.ROUND_TIMEOUT.toNanos()) {
             started.ownerActor().tell(deferredPrepare, ActorRef.noSender());
@@ -448,27 +445,22 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     }
 
     /**
-     * Returns whether a request is handled here even if the shard is moving. The move waits for its sender, which may
-     * be waiting for the reply.
+     * Delivers the held asks that keep their senders, and thus the shard, from stopping. Returns whether other asks
+     * between its entities are left, which may do so later.
      */
-    synchronized boolean staysWithShard(RequestDelivery delivery) {
-        return delivery.origin() == Origin.SAME_SHARD_AWAITED
-                && hostOfOwnAsks != null
-                && !heldMessages.hasHandedBackOwnRequest(delivery.entityId());
+    synchronized boolean deliverAwaitedAsks(ShardHost local) {
+        notifiedHost = null;
+        local.deliverToSiblings(heldMessages.takeSiblingAsks(local::isDelayingHandOff));
+        return heldMessages.hasSiblingAsks();
     }
 
-    /** Makes the asks of the stopping shard's own entities go to the next owner, like all other requests. */
-    synchronized void holdOwnAsks() {
-        hostOfOwnAsks = null;
-    }
-
-    /** Returns whether the stopping host has no entities, and if so ensures that no ask activates one. */
-    synchronized boolean closeIfEmpty(ShardHost stopping) {
-        boolean isEmpty = stopping.activations().isEmpty();
-        if (isEmpty) {
-            holdOwnAsks();
+    @GuardedBy("this")
+    private void reportSiblingAsk() {
+        ShardHost local = host == null ? stoppingHost : host;
+        if (local != null && local != notifiedHost) {
+            notifiedHost = local;
+            local.ownerActor().tell(ShardOwnerActor.Signal.SIBLING_ASK, ActorRef.noSender());
         }
-        return isEmpty;
     }
 
     synchronized long heldTellCount() {
@@ -545,8 +537,8 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     }
 
     /** Called after the last entity and the owner actor have stopped. */
-    void onShardStopped() {
-        holdOwnAsks();
+    synchronized void onShardStopped() {
+        notifiedHost = null;
         stoppingHost = null;
         recordHandOffResult(EntityStep.Result.SUCCESS);
     }
@@ -619,15 +611,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             if (target != holdTarget) {
                 return target.deliver(delivery);
             }
-            if (staysWithShard(delivery)) {
-                applyOutputs(route.onMessageHeld(System.nanoTime())); // Opens the route, unless the shard is moving.
-                return deliverOwnAsk(Objects.requireNonNull(hostOfOwnAsks), delivery);
-            }
             if (!heldMessages.offer(delivery, mayOverdraw)) {
                 return region.hasNoHost()
                         ? region.describeNoHost() + "; the limit of held messages is reached"
                         : "the owner of shard " + shard
                                 + " is not known yet, and the limit of held messages is reached";
+            }
+            if (HeldMessages.isSiblingAsk(delivery)) {
+                reportSiblingAsk();
             }
             if (heldMessages.size() == 1) {
                 heldSinceNanos = System.nanoTime();
@@ -636,19 +627,6 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             applyOutputs(route.onMessageHeld(System.nanoTime()));
             return null;
         }
-    }
-
-    /** Delivers an ask behind the tells that the shard's entities have sent to its recipient since the route closed. */
-    @GuardedBy("this")
-    private @Nullable String deliverOwnAsk(ShardHost localHost, RequestDelivery ask) {
-        if (localHost.admit(ask, localHost.findOpenActivation(ask.entityId(), null)) != Admission.ACCEPTED) {
-            return "its queue is too long";
-        }
-        heldMessages.drainOwnRequestsTo(
-                ask.entityId(),
-                earlier -> localHost.deliverEvenIfStopping(earlier.withOrigin(Origin.SAME_SHARD_AWAITED)));
-        localHost.deliverEvenIfStopping(ask);
-        return null;
     }
 
     /**

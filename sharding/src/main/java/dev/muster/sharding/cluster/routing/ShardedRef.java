@@ -29,7 +29,6 @@ import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.RequestDelivery.Origin;
 import dev.muster.sharding.foundation.request.RequestDelivery.Purpose;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.subscription.Feeds;
@@ -355,7 +354,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             return failBeforeSending(noLeaseException(), activity);
         }
-        Origin origin = registerSender() ? Origin.SAME_SHARD_AWAITED : Origin.ELSEWHERE;
+        String siblingId = registerSender();
         EntityTypeContext type = gateway.typeContext();
         RequestDelivery content;
         try {
@@ -370,7 +369,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
         RequestDelivery delivery = content.withPurpose(purpose)
                 .withContext(ofCall)
-                .withOrigin(origin)
+                .withSiblingId(siblingId)
                 .withReplyTo(pending);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (send != null) {
@@ -398,7 +397,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             throw noLeaseException();
         }
-        Origin origin = registerSender() ? Origin.SAME_SHARD : Origin.ELSEWHERE;
+        String siblingId = registerSender();
         String trace = gateway.observer().traceTell(id, request.getClass());
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
@@ -407,15 +406,17 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         RequestDelivery delivery = gateway.typeContext()
                 .toDelivery(id, request, replyTo, null, trace)
                 .withContext(contextToSend())
-                .withOrigin(origin);
+                .withSiblingId(siblingId);
         if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
             send(delivery);
         }
     }
 
-    /** Returns whether the sender is another entity of the same shard. */
-    private boolean registerSender() {
-        return sender != null && route.addSender(sender.typeName(), sender.id()) && !id.equals(sender.id());
+    /** Returns the sender's id if it is another entity of the same shard. */
+    private @Nullable String registerSender() {
+        return sender != null && route.addSender(sender.typeName(), sender.id()) && !id.equals(sender.id())
+                ? sender.id()
+                : null;
     }
 
     private boolean maySend() {

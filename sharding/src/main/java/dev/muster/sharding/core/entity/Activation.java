@@ -671,6 +671,12 @@ public final class Activation extends EntityMailbox {
                 && !conditions.hasBacklog();
     }
 
+    /** Returns whether the entity cannot stop until something else has finished. Thread safe; the result may be stale. */
+    public boolean isDelayingHandOff() {
+        EntityInstance current = instance;
+        return current != null && (current.behavior().sideEffects().isHandlerRunning() || needs(Need.HAND_OFF_DELAY));
+    }
+
     /** Returns whether the entity could be evicted to make room for another. Must be called between two inputs. */
     public boolean canPassivateEarly() {
         return isEvictable() && !shard().isRemembered();

@@ -249,7 +249,9 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
 
     /** Asks the entity to finish its background work before it is passivated, and returns whether it has. */
     boolean drain() {
-        return behavior.drain() && !mailbox.needs(Need.HAND_OFF_DELAY);
+        return behavior.drain()
+                && !mailbox.needs(Need.HAND_OFF_DELAY)
+                && mailbox.shard().siblingWaits().waitersFor(mailbox.entityId()).isEmpty();
     }
 
     /** Runs {@code onPassivate}, and starts a write if it has given deferred replies. */

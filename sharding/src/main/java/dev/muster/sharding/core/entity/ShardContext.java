@@ -30,6 +30,7 @@ public final class ShardContext {
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
     private final UnreadableEntities unreadableEntities;
+    private final SiblingWaits siblingWaits = new SiblingWaits();
     private volatile Consumer<Object> wakeupSchedule = this::tellOwner;
     private volatile CompletableFuture<?> start = CompletableFuture.allOf();
     private volatile boolean isQuiescing;
@@ -93,6 +94,10 @@ public final class ShardContext {
         return unreadableEntities;
     }
 
+    public SiblingWaits siblingWaits() {
+        return siblingWaits;
+    }
+
     public boolean isRemembered() {
         return entities.typeContext().settings().remember() == Remember.ENTITIES;
     }
@@ -104,10 +109,13 @@ public final class ShardContext {
 
     public void setQuiescing(boolean isQuiescing) {
         this.isQuiescing = isQuiescing;
+        if (!isQuiescing) {
+            siblingWaits.clear();
+        }
     }
 
     /** Returns whether the senders are holding their requests, because a hand-off is being prepared or has begun. */
-    boolean areSendersHolding() {
+    public boolean areSendersHolding() {
         return isQuiescing || isStopping;
     }
 

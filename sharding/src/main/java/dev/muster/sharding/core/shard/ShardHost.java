@@ -21,7 +21,10 @@ import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -37,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A thread must enter the shard's gate before it looks up this host to deliver a request. So once the gate is closed
  * and all such threads have exited it, no request can activate another entity, and the active ones can be passivated.
- * Only {@link #deliverEvenIfStopping} is exempt.
+ * Only the owner actor can still activate one, with {@link #deliverToSiblings}.
  */
 public final class ShardHost {
     /** Allowed under any budget, because an entity's first request may wait for another entity to start. */
@@ -220,15 +223,41 @@ public final class ShardHost {
         }
     }
 
+    /** Returns whether a move of the shard would have to wait for the sibling that has sent a request. */
+    public boolean isDelayingHandOff(RequestDelivery delivery) {
+        return !waitersBehind(delivery).isEmpty();
+    }
+
     /**
-     * Delivers a request from outside the gate. If the shard is stopping, the entity passivates again afterward, so an
-     * earlier {@link AllPassivated} may no longer be true.
+     * Delivers requests between the shard's entities, even if it is stopping. Each recipient then stays until nobody
+     * waits for it, so an earlier {@link AllPassivated} may no longer be true. Only the owner actor may call this.
      */
-    public void deliverEvenIfStopping(RequestDelivery delivery) {
-        Activation activation = deliver(delivery);
-        if (shard.isStopping()) {
-            activation.tell(Control.PASSIVATE);
+    public void deliverToSiblings(List<RequestDelivery> deliveries) {
+        Set<Activation> recipients = new HashSet<>();
+        for (RequestDelivery delivery : deliveries) {
+            if (shard.areSendersHolding()) {
+                shard.siblingWaits().add(delivery.entityId(), waitersBehind(delivery));
+            }
+            recipients.add(deliver(delivery));
         }
+        if (shard.isStopping()) {
+            recipients.forEach(activation -> activation.tell(Control.PASSIVATE));
+        }
+    }
+
+    /** Lets the recipients of {@link #deliverToSiblings} passivate. */
+    public void stopAwaitingSiblings() {
+        shard.siblingWaits().clear();
+    }
+
+    private List<Activation> waitersBehind(RequestDelivery delivery) {
+        Activation sender = activations.get(Objects.requireNonNull(delivery.siblingId()));
+        if (sender == null) {
+            return List.of();
+        }
+        return sender.isDelayingHandOff()
+                ? List.of(sender)
+                : shard.siblingWaits().waitersFor(sender.entityId());
     }
 
     /** Returns whether this type's entities are remembered, that is, reactivated automatically when the shard moves. */

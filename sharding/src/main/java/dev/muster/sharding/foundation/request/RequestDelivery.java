@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param payloadBytes the estimated memory of the request itself
  * @param context the sender's context
  * @param purpose what the sender has declared about an ask without a key
- * @param origin how the sender is related to the recipient, which is not sent to other nodes
+ * @param siblingId the id of the sender if it is another entity of the same shard; it is not sent to other nodes
  */
 public record RequestDelivery(
         String entityType,
@@ -31,16 +32,7 @@ public record RequestDelivery(
         int payloadBytes,
         RequestContext context,
         Purpose purpose,
-        Origin origin) {
-    /** Decides whether a request stays with a shard that is moving. */
-    public enum Origin {
-        ELSEWHERE,
-        /** A tell from another entity of the recipient's shard. */
-        SAME_SHARD,
-        /** An ask from such an entity, or a tell that precedes one. The sender may not stop until it is handled. */
-        SAME_SHARD_AWAITED
-    }
-
+        @Nullable String siblingId) {
     /** Why an ask is sent. */
     public enum Purpose {
         CALL,
@@ -80,7 +72,7 @@ public record RequestDelivery(
                 payloadBytes,
                 RequestContext.empty(),
                 Purpose.CALL,
-                Origin.ELSEWHERE);
+                null);
     }
 
     /** Creates a delivery for a request that is encoded or has no large components. */
@@ -116,26 +108,35 @@ public record RequestDelivery(
 
     public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
         return new RequestDelivery(
-                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, purpose, origin);
+                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, purpose, siblingId);
     }
 
     RequestDelivery withKey(DeliveryKey newKey) {
         return new RequestDelivery(
-                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, purpose, origin);
+                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, purpose, siblingId);
     }
 
     public RequestDelivery withPurpose(Purpose newPurpose) {
         return newPurpose == purpose
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, newPurpose, origin);
+                        entityType,
+                        entityId,
+                        request,
+                        replyTo,
+                        key,
+                        trace,
+                        payloadBytes,
+                        context,
+                        newPurpose,
+                        siblingId);
     }
 
-    public RequestDelivery withOrigin(Origin newOrigin) {
-        return newOrigin == origin
+    public RequestDelivery withSiblingId(@Nullable String senderId) {
+        return Objects.equals(senderId, siblingId)
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, purpose, newOrigin);
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, purpose, senderId);
     }
 
     public boolean isQuery() {
@@ -146,7 +147,16 @@ public record RequestDelivery(
         return newContext.isEmpty() && context.isEmpty()
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, newContext, purpose, origin);
+                        entityType,
+                        entityId,
+                        request,
+                        replyTo,
+                        key,
+                        trace,
+                        payloadBytes,
+                        newContext,
+                        purpose,
+                        siblingId);
     }
 
     /** Returns what the memory budget is charged while this request waits. */

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A node stops while the entities of its only shard are asking each other. */
 @Tag("real-time")
-class OwnAsksHandOffTest {
+class SiblingAsksHandOffTest {
     private static final Duration WORK = Duration.ofMillis(100);
 
     /** They take three times as long as a moving shard works off its queues. */
@@ -51,7 +51,7 @@ class OwnAsksHandOffTest {
 
         record Bounce(String other) implements Request<Device, Integer> {}
 
-        Device(OwnAsksHandOffTest test, int node) {
+        Device(SiblingAsksHandOffTest test, int node) {
             on(Note.class, note -> {
                 test.noted.add(note.number());
                 return reply(note.number());
@@ -92,7 +92,7 @@ class OwnAsksHandOffTest {
 
     @Test
     void a_handler_gets_the_reply_that_it_awaits_and_its_requests_stay_in_order() {
-        EntityRef<Device> parent = startTwoNodes(TestNode.PATIENT);
+        EntityRef<Device> parent = startTwoNodes();
         List<CompletableFuture<Integer>> replies = IntStream.range(0, REQUESTS)
                 .mapToObj(number ->
                         parent.ask(new Device.TellThenAwait("child", number)).toCompletableFuture())
@@ -106,7 +106,7 @@ class OwnAsksHandOffTest {
 
     @Test
     void an_ask_does_not_overtake_tells_that_were_handed_back() {
-        startTwoNodes(TestNode.PATIENT).await(new Device.Flood("child"));
+        startTwoNodes().await(new Device.Flood("child"));
 
         stopFirstNode();
 
@@ -114,8 +114,8 @@ class OwnAsksHandOffTest {
     }
 
     @Test
-    void an_endless_chain_of_asks_continues_on_the_next_owner_after_the_stop_deadline() {
-        startTwoNodes(TestNode.PATIENT.withStopDeadline(Duration.ofSeconds(2))).await(new Device.Bounce("child"));
+    void an_endless_chain_of_asks_continues_on_the_next_owner() {
+        startTwoNodes().await(new Device.Bounce("child"));
 
         stopFirstNode();
 
@@ -134,21 +134,21 @@ class OwnAsksHandOffTest {
     }
 
     /** Returns the second node's reference to the parent, which is on the first node. */
-    private EntityRef<Device> startTwoNodes(EntitySettings settings) {
-        join(settings).await(new Device.Note(0));
-        EntityRef<Device> parent = join(settings);
+    private EntityRef<Device> startTwoNodes() {
+        join().await(new Device.Note(0));
+        EntityRef<Device> parent = join();
         parent.await(new Device.Note(0));
         noted.clear();
         return parent;
     }
 
-    private EntityRef<Device> join(EntitySettings settings) {
+    private EntityRef<Device> join() {
         int node = kits.size();
         ActorTestKit kit = TestNode.create(snapshots, Map.of("pekko.cluster.sharding.rebalance-interval", "1h"));
         kits.add(kit);
         Sharding sharding = Sharding.start(
                 kit.system(),
-                List.of(new EntityType<>(Device.class, () -> new Device(this, node), settings)),
+                List.of(new EntityType<>(Device.class, () -> new Device(this, node), TestNode.PATIENT)),
                 ShardingSettings.defaults().withShards(1));
         Cluster cluster = Cluster.get(kit.system());
         cluster.manager()
