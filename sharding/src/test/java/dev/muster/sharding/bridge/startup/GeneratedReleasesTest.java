@@ -284,7 +284,8 @@ class GeneratedReleasesTest {
                     .anyMatch(name -> !before.containsKey(name) && !(mayLackCents && name.equals("cents")));
             for (String name : before.keySet()) {
                 boolean mayIgnore = !hasGained || (mayIgnoreCents && name.equals("cents"));
-                if (!before.get(name).equals(after.getOrDefault(name, mayIgnore ? before.get(name) : ""))) {
+                boolean mayBeMissing = mayIgnore || Set.of("", "0").contains(before.get(name));
+                if (after.containsKey(name) ? !before.get(name).equals(after.get(name)) : !mayBeMissing) {
                     return false;
                 }
             }
@@ -319,10 +320,10 @@ class GeneratedReleasesTest {
         return texts;
     }
 
-    /** Equal numbers have the same text, and an empty value has none. */
+    /** Equal numbers have the same text, and an empty value has none. Zero is a value. */
     private static String textOf(@Nullable Object value) {
         Object content = value instanceof Optional<?> optional ? optional.orElse(null) : value;
-        return Objects.toString(content, "").replaceFirst("\\.0$", "").replaceFirst("^0$", "");
+        return Objects.toString(content, "").replaceFirst("\\.0$", "");
     }
 
     private static Object read(RecordComponent component, Object record) {
