@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -126,6 +128,67 @@ class SiblingAskPatternsTest {
         }
     }
 
+    record Total(int events) {
+        /** Stands for a release with another state schema, which cannot use the snapshots. */
+        static volatile boolean isSnapshotUnusable;
+
+        Total {
+            if (events > 0 && isSnapshotUnusable) {
+                throw new IllegalArgumentException("another schema");
+            }
+        }
+    }
+
+    /** Has a long history, and is told by its siblings. */
+    static final class Ledger extends EventSourcedEntity<Ledger, Total, Ledger.Booked> {
+        record Booked() {}
+
+        record Fill() implements Request<Ledger, Void> {}
+
+        record Restart() implements Request<Ledger, Void> {}
+
+        record Note(int number) implements Request<Ledger, Void> {}
+
+        record Report() implements Request<Ledger, Void> {}
+
+        private final SiblingAskPatternsTest test;
+
+        Ledger(SiblingAskPatternsTest test) {
+            super(new Total(0));
+            this.test = test;
+            on(
+                    Fill.class,
+                    fill -> persist(Collections.nCopies(1000, new Booked()).toArray(new Booked[0]))
+                            .thenDone());
+            on(Restart.class, restart -> {
+                Total.isSnapshotUnusable = true;
+                test.isReplaySlow = true;
+                throw new IllegalStateException("restarts the entity");
+            });
+            on(Note.class, note -> {
+                test.noted.add(note.number());
+                return done();
+            });
+            on(Report.class, report -> {
+                IntStream.range(0, 5)
+                        .forEach(number -> entity(Ledger.class, "ledger").tell(new Note(number)));
+                return done();
+            });
+        }
+
+        @Override
+        protected Total apply(Total total, Booked event) {
+            if (test.isReplaySlow) {
+                Total.isSnapshotUnusable = false;
+                test.running.complete(null);
+                LockSupport.parkNanos(1_000_000);
+            }
+            return new Total(total.events() + 1);
+        }
+    }
+
+    private volatile boolean isReplaySlow;
+
     @AfterEach
     void stop() {
         kits.forEach(ActorTestKit::shutdownTestKit);
@@ -148,11 +211,12 @@ class SiblingAskPatternsTest {
     }
 
     @Test
-    void a_once_request_to_such_a_child_makes_its_call_once() {
+    void a_once_request_late_in_the_move_makes_its_call_once() {
         scriptSlowCall(200);
         scripts.put("parent", parent -> {
             blockUntilStopping();
 
+            sleep(2100);
             return parent.reply(parent.sibling("child").once("key").await(run("call")));
         });
         start(EntitySettings.defaults());
@@ -331,9 +395,7 @@ class SiblingAskPatternsTest {
 
         stopFirstNode();
 
-        patiently()
-                .atMost(Duration.ofSeconds(10))
-                .untilAsserted(() -> assertThat(count).hasValue(150));
+        patiently().untilAsserted(() -> assertThat(count).hasValue(150));
     }
 
     @Test
@@ -366,8 +428,162 @@ class SiblingAskPatternsTest {
                         .map(round -> 2 * round)
                         .boxed()
                         .toList());
-        patiently().atMost(Duration.ofSeconds(20)).until(() -> started.contains("kept1"));
+        patiently().until(() -> started.contains("kept1"));
         assertThat(started).doesNotContain("erased1");
+    }
+
+    @Test
+    void a_long_replay_loses_no_tells_from_siblings() {
+        start(EntitySettings.defaults());
+        EntityRef<Ledger> ledger = sharding.entity(Ledger.class, "ledger");
+        IntStream.range(0, 11)
+                .forEach(times -> ledger.ask(new Ledger.Fill(), MINUTE)
+                        .toCompletableFuture()
+                        .join());
+        sleep(1000);
+        ledger.tell(new Ledger.Restart());
+        running.orTimeout(20, SECONDS).join();
+        sharding.entity(Ledger.class, "sibling").await(new Ledger.Report());
+        ledger.tell(new Ledger.Note(99));
+
+        stopFirstNode();
+
+        patiently().untilAsserted(() -> assertThat(noted).containsExactlyInAnyOrder(0, 1, 2, 3, 4, 99));
+    }
+
+    @Test
+    void blocked_tells_from_siblings_reach_the_next_owner() {
+        int children = 60;
+        scripts.put("hold", sink -> sink.node == 0 ? sink.replyLater(sink.callers) : sink.ok());
+        scripts.put(
+                "send",
+                child -> child.save(1)
+                        .thenSend(child.sibling("sink"), run("hold"))
+                        .thenReply(state -> 0));
+        scripts.put("erase", child -> {
+            count.addAndGet(child.node);
+            return child.forget().thenReply(state -> 0);
+        });
+        scripts.put("close", parent -> {
+            parent.sibling("child" + parent.number).tell(run("erase"));
+            return parent.ok();
+        });
+        start(TestNode.PATIENT);
+        for (int child = 0; child < children; child++) {
+            device("child" + child).await(run("send"));
+            device("parent").await(new Device.Run("close", child));
+            sleep(3); // Spreads the ticks of the backlogs.
+        }
+
+        stopFirstNode();
+
+        patiently().untilAsserted(() -> assertThat(count).hasValue(children));
+    }
+
+    /** No handler awaits anything. The parent merely handles its next request while its ask is held. */
+    @Test
+    void a_piped_ask_does_not_start_an_entity_whose_onActivate_then_times_out() {
+        onActivate.put("child", child -> {
+            sleep(200); // Stands for the recovery.
+            child.sibling("config").await(run("nothing"));
+        });
+        scripts.put("note", child -> child.reply(count.incrementAndGet()));
+        scripts.put("parent", parent -> {
+            blockUntilStopping();
+            IntStream.range(0, 5).forEach(times -> parent.sibling("child").tell(run("note")));
+            parent.pipeAsk("child", run("nothing"));
+            return parent.ok();
+        });
+        scripts.put("work", parent -> {
+            sleep(100);
+            return parent.ok();
+        });
+        start(EntitySettings.defaults());
+        device("parent").tell(run("parent"));
+        device("parent").tell(run("work"));
+        running.join();
+
+        String bystander = askBystanderDuringMove();
+
+        patiently()
+                .untilAsserted(() -> assertThat("tells: " + count + ", bystander: " + bystander)
+                        .isEqualTo("tells: 5, bystander: replied"));
+    }
+
+    @Test
+    void a_piped_ask_of_a_busy_parent_makes_its_call_once() {
+        scriptSlowCall(400);
+        scripts.put("parent", parent -> {
+            blockUntilStopping();
+            parent.pipeAsk("child", run("call"));
+            return parent.ok();
+        });
+        scripts.put("work", parent -> {
+            sleep(100);
+            return parent.ok();
+        });
+        start(EntitySettings.defaults());
+        device("parent").tell(run("parent"));
+        device("parent").tell(run("work"));
+        running.join();
+
+        stopFirstNode();
+
+        device("child").await(run("nothing"));
+        assertThat(count).hasValue(1);
+    }
+
+    @Test
+    void an_await_succeeds_in_a_queue_that_a_sibling_has_filled() {
+        scripts.put("work", parent -> {
+            blockUntilStopping();
+            sleep(parent.node == 0 ? 50 : 0);
+            parent.sibling("child").await(run("nothing"));
+            return parent.reply(count.incrementAndGet());
+        });
+        scripts.put("feed", gateway -> {
+            IntStream.range(0, 60).forEach(job -> gateway.sibling("parent").tell(run("work")));
+            return gateway.ok();
+        });
+        start(EntitySettings.defaults());
+        device("gateway").await(run("feed"));
+        running.join();
+
+        String bystander = askBystanderDuringMove();
+
+        patiently()
+                .untilAsserted(() -> assertThat("tells: " + count + ", bystander: " + bystander)
+                        .isEqualTo("tells: 60, bystander: replied"));
+    }
+
+    @Test
+    void an_await_succeeds_in_onActivate_and_thenRun() {
+        CompletableFuture<Void> isActivating = new CompletableFuture<>();
+        onActivate.put("starter", starter -> {
+            isActivating.complete(null);
+            blockUntilStopping();
+            starter.sibling("config").await(run("nothing"));
+        });
+        CompletableFuture<Void> isCommitted = new CompletableFuture<>();
+        scripts.put(
+                "write",
+                writer -> writer.save(1)
+                        .thenRun(state -> {
+                            isCommitted.complete(null);
+                            blockUntilStopping();
+                            writer.sibling("config").await(run("nothing"));
+                            count.incrementAndGet();
+                        })
+                        .thenReply(state -> 0));
+        start(EntitySettings.defaults());
+        CompletableFuture<String> started = outcomeOf(device("starter").ask(run("nothing"), MINUTE));
+        CompletableFuture<String> written = outcomeOf(device("writer").ask(run("write"), MINUTE));
+        CompletableFuture.allOf(isActivating, isCommitted).join();
+
+        stopFirstNode();
+
+        assertThat(List.of(written.join(), "finished thenRun: " + count, started.join()))
+                .containsExactly("replied", "finished thenRun: 1", "replied");
     }
 
     /** Runs a script while the child's handler is about to write, so that the child stashes what the script sends. */
@@ -450,6 +666,10 @@ class SiblingAskPatternsTest {
                     .ask(new Tally.Get(), MINUTE)
                     .toCompletableFuture()
                     .join();
+            sharding.entity(Ledger.class, "sibling")
+                    .ask(new Ledger.Fill(), MINUTE)
+                    .toCompletableFuture()
+                    .join();
         }
     }
 
@@ -460,7 +680,8 @@ class SiblingAskPatternsTest {
                 kit.system(),
                 List.of(
                         new EntityType<>(Device.class, () -> new Device(this, node), settings),
-                        new EntityType<>(Tally.class, () -> new Tally(this), settings)),
+                        new EntityType<>(Tally.class, () -> new Tally(this), settings),
+                        new EntityType<>(Ledger.class, () -> new Ledger(this), settings)),
                 ShardingSettings.defaults().withShards(1));
         Cluster cluster = Cluster.get(kit.system());
         cluster.manager()

@@ -1,12 +1,12 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.sharding.core.entity.SiblingWaits.Pair;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.IdempotentCalls;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -14,7 +14,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requests to one shard that wait on the sending node until the shard's owner is known. Those that the previous
@@ -93,32 +95,9 @@ final class HeldMessages {
         });
     }
 
-    /**
-     * Removes the asks that {@code isUrgent} selects among those from the shard's own entities, together with the
-     * other requests from the same sender to the same recipient. Returns those that are waiting, in order.
-     */
-    List<RequestDelivery> takeSiblingAsks(Predicate<RequestDelivery> isUrgent) {
-        Set<List<String>> pairs = new HashSet<>();
-        unsent.stream().filter(HeldMessages::isSiblingAsk).filter(isUrgent).forEach(ask -> pairs.add(pairOf(ask)));
-        if (pairs.isEmpty()) {
-            return List.of();
-        }
-        handedBack.stream()
-                .filter(earlier -> earlier.siblingId() != null)
-                .forEach(earlier -> pairs.remove(pairOf(earlier)));
-        List<RequestDelivery> taken = new ArrayList<>();
-        removeUnsentIf(delivery -> {
-            boolean isTaken = delivery.siblingId() != null && pairs.contains(pairOf(delivery));
-            if (isTaken && !delivery.replyTo().isFinished() && delivery.tryEndWaiting()) {
-                taken.add(delivery);
-            }
-            return isTaken;
-        });
-        return taken;
-    }
-
-    boolean hasSiblingAsks() {
-        return unsent.stream().anyMatch(HeldMessages::isSiblingAsk);
+    /** Returns the pairs of the shard's entities between which an ask is held. */
+    Set<Pair> askingSiblings() {
+        return unsent.stream().filter(HeldMessages::isSiblingAsk).map(Pair::of).collect(Collectors.toSet());
     }
 
     static boolean isSiblingAsk(RequestDelivery delivery) {
@@ -127,8 +106,23 @@ final class HeldMessages {
                 && !delivery.replyTo().isFinished();
     }
 
-    private static List<String> pairOf(RequestDelivery delivery) {
-        return List.of(Objects.requireNonNull(delivery.siblingId()), delivery.entityId());
+    /** Returns whether a request between these entities has been handed back, which no later one may overtake. */
+    boolean hasHandedBack(@Nullable Pair pair) {
+        return handedBack.stream()
+                .anyMatch(earlier -> earlier.siblingId() != null && Objects.equals(pair, Pair.of(earlier)));
+    }
+
+    /** Removes the requests between these pairs of entities, and returns those that are waiting, in order. */
+    List<RequestDelivery> take(Set<Pair> pairs) {
+        List<RequestDelivery> taken = new ArrayList<>();
+        removeUnsentIf(delivery -> {
+            boolean isTaken = delivery.siblingId() != null && pairs.contains(Pair.of(delivery));
+            if (isTaken && !delivery.replyTo().isFinished() && delivery.tryEndWaiting()) {
+                taken.add(delivery);
+            }
+            return isTaken;
+        });
+        return taken;
     }
 
     private void removeHandedBackIf(Predicate<RequestDelivery> tryTake) {

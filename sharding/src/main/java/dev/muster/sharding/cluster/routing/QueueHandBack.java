@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.routing;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.transport.RemoteSender;
 import dev.muster.sharding.cluster.transport.StreamItem;
+import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.Collection;
 import java.util.Set;
@@ -38,13 +39,12 @@ final class QueueHandBack {
 
     /**
      * Returns the function that hands a request back, given the members that have not been removed. It returns false if
-     * the request has to be handled here, because nobody would pass it on.
-     *
-     * @param keepsSiblings whether the requests between the shard's entities stay too
+     * the request has to be handled here, because nobody would pass it on or because its sender waits for it.
      */
-    Predicate<RequestDelivery> among(Set<NodeId> members, boolean keepsSiblings) {
+    Predicate<RequestDelivery> among(Set<NodeId> members, SiblingWaits waits) {
         Set<NodeId> fixed = Set.copyOf(members);
-        return delivery -> !(keepsSiblings && delivery.siblingId() != null) && tryHandBack(delivery, fixed);
+        return delivery ->
+                (!waits.covers(delivery) || router.followsHandedBack(delivery)) && tryHandBack(delivery, fixed);
     }
 
     private boolean tryHandBack(RequestDelivery delivery, Set<NodeId> members) {

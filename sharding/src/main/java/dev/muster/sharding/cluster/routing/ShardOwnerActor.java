@@ -11,7 +11,7 @@ import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
-import dev.muster.sharding.core.entity.ShardContext;
+import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.core.shard.OverdueWork;
 import dev.muster.sharding.core.shard.ShardHost;
 import java.time.Duration;
@@ -39,6 +39,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
     private static final Duration TICK = Duration.ofMillis(5);
     private static final Duration SIBLING_POLL_INTERVAL = Duration.ofMillis(20);
+
+    /** Ends well before Pekko stops the shards of a leaving node by force, which would drop the requests that stayed. */
+    private static final Duration MAX_SIBLING_WAIT = Duration.ofSeconds(5);
+
     private static final OwnershipEpoch.Timeouts HAND_OFF_TIMEOUTS = new OwnershipEpoch.Timeouts(
             ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos(), ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos());
 
@@ -59,8 +63,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private @Nullable QueueHandBack handBack;
 
     private final Set<NodeId> handBackMembers = new HashSet<>();
-    private boolean isPassivating;
+    private SiblingWaits siblingWaits = SiblingWaits.NONE;
     private boolean servesSiblings = true;
+    private boolean isPassivating;
     private boolean hasPassivatedAll;
     private boolean areNextOwnersWaiting;
 
@@ -101,9 +106,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         LATE,
         /** The entities have had their time to work off their queues. */
         HAND_BACK,
-        /** The router holds an ask from one of the shard's entities to another. */
+        /** The router holds an ask from one of the shard's entities to another, or such an ask may have ended. */
         SIBLING_ASK,
-        /** The entities have had their time to finish asking each other. */
+        /** The entities have had their time to finish waiting for each other. */
         SIBLINGS_LATE,
         /** The wait for the senders to confirm the hand-back has timed out. */
         UNCONFIRMED,
@@ -203,7 +208,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .match(SendersDrained.class, drained -> passivateAll())
                 .matchEquals(Signal.HAND_BACK, due -> startHandBack())
                 .matchEquals(Signal.SIBLING_ASK, held -> serveSiblings())
-                .matchEquals(Signal.SIBLINGS_LATE, due -> stopServingSiblings())
+                .matchEquals(Signal.SIBLINGS_LATE, late -> {
+                    servesSiblings = false;
+                    serveSiblings();
+                })
                 .match(ShardHost.AllPassivated.class, allPassivated -> onAllPassivated())
                 .match(HandBackConfirmed.class, this::onHandBackConfirmed)
                 .matchEquals(Signal.NEXT_OWNERS_WAITING, waiting -> {
@@ -248,32 +256,32 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         if (!isPassivating) {
             isPassivating = true;
             getTimers().startSingleTimer(Signal.HAND_BACK, Signal.HAND_BACK, ShardHost.QUEUE_GRACE_PERIOD);
-            getTimers()
-                    .startSingleTimer(
-                            Signal.SIBLINGS_LATE,
-                            Signal.SIBLINGS_LATE,
-                            Duration.ofNanos(ShardContext.HAND_OFF_GRACE_NANOS));
+            getTimers().startSingleTimer(Signal.SIBLINGS_LATE, Signal.SIBLINGS_LATE, MAX_SIBLING_WAIT);
+            serveSiblings();
             host.passivateAll();
         }
     }
 
     private void startHandBack() {
+        serveSiblings();
         handBack = new QueueHandBack(router, ownership.epoch());
         handBackMembers.addAll(node.members());
-        host.handBackQueues(handBack.among(handBackMembers, servesSiblings));
+        host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
     }
 
+    /** Delivers the held asks that keep their senders, and thus the shard, from stopping. */
     private void serveSiblings() {
-        if (servesSiblings && router.deliverAwaitedAsks(host)) {
-            getTimers().startSingleTimer(Signal.SIBLING_ASK, Signal.SIBLING_ASK, SIBLING_POLL_INTERVAL);
+        Set<SiblingWaits.Pair> asking = new HashSet<>(router.askingSiblings());
+        boolean isServing = servesSiblings && host.isMoving();
+        SiblingWaits previous = siblingWaits;
+        siblingWaits = host.updateSiblingWaits(isServing ? asking : null);
+        if (handBack != null && !siblingWaits.equals(previous)) {
+            host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
         }
-    }
-
-    private void stopServingSiblings() {
-        servesSiblings = false;
-        host.stopAwaitingSiblings();
-        if (handBack != null) {
-            host.handBackQueues(handBack.among(handBackMembers, servesSiblings));
+        if (isServing && !(asking.isEmpty() && siblingWaits.pairs().isEmpty())) {
+            asking.retainAll(siblingWaits.pairs());
+            router.deliverToSiblings(host, asking);
+            getTimers().startSingleTimer(Signal.SIBLING_ASK, Signal.SIBLING_ASK, SIBLING_POLL_INTERVAL);
         }
     }
 
@@ -305,7 +313,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         if (handBack != null) {
             handBack.onMemberRemoved(removed);
             if (handBackMembers.remove(removed)) {
-                host.handBackQueues(handBack.among(handBackMembers, servesSiblings));
+                host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
             }
             stopIfConfirmed();
         }

@@ -14,6 +14,7 @@ import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.core.entity.Activation;
+import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.foundation.observation.EntityStep;
 import dev.muster.sharding.foundation.request.Admission;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -444,14 +446,20 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
                 () -> stopping.ownerActor().tell(ShardOwnerActor.SendersDrained.INSTANCE, ActorRef.noSender()));
     }
 
-    /**
-     * Delivers the held asks that keep their senders, and thus the shard, from stopping. Returns whether other asks
-     * between its entities are left, which may do so later.
-     */
-    synchronized boolean deliverAwaitedAsks(ShardHost local) {
+    /** Returns the pairs of the shard's entities between which an ask is held. The next such ask is reported again. */
+    synchronized Set<SiblingWaits.Pair> askingSiblings() {
         notifiedHost = null;
-        local.deliverToSiblings(heldMessages.takeSiblingAsks(local::isDelayingHandOff));
-        return heldMessages.hasSiblingAsks();
+        return heldMessages.askingSiblings();
+    }
+
+    /** Delivers the held requests between these pairs of entities, unless they would overtake others. */
+    synchronized void deliverToSiblings(ShardHost local, Set<SiblingWaits.Pair> pairs) {
+        local.deliverToSiblings(heldMessages.take(
+                pairs.stream().filter(pair -> !heldMessages.hasHandedBack(pair)).collect(Collectors.toSet())));
+    }
+
+    synchronized boolean followsHandedBack(RequestDelivery fromSibling) {
+        return heldMessages.hasHandedBack(SiblingWaits.Pair.of(fromSibling));
     }
 
     @GuardedBy("this")

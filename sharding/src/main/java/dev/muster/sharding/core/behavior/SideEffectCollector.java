@@ -76,7 +76,7 @@ public final class SideEffectCollector {
     }
 
     /** The result is also current on a thread that the handler has passed work to and is waiting for. */
-    public boolean isHandlerRunning() {
+    boolean isHandlerRunning() {
         return isHandlerRunning;
     }
 

@@ -65,6 +65,8 @@ public final class Activation extends EntityMailbox {
     /** Whether the restart tracker has a record of this entity. It saves a lookup after each input. */
     private boolean isOnFailureStreak;
 
+    private volatile @Nullable String awaitedId;
+
     /**
      * What the activations of a shard need from the code that keeps them.
      *
@@ -96,6 +98,9 @@ public final class Activation extends EntityMailbox {
         } catch (Throwable thrown) { // An escaping exception would leave the mailbox unscheduled forever.
             LOG.error("Failed to process a message for [{}]; stopping the entity", label(), thrown);
             perform(lifecycle().abort(), thrown);
+        }
+        if (awaitedId != null) {
+            awaitedId = null;
         }
         if (!lifecycle().isWaitingForStore()) {
             onInputEnded();
@@ -543,9 +548,16 @@ public final class Activation extends EntityMailbox {
 
     /** Queued requests would fail with the recovery, so it continues until they can be handed back. */
     private void abortLongRecovery() {
-        if (handBackQueued() != null || !conditions.hasQueuedRequests()) {
+        InputQueue queue = queueIfPresent();
+        boolean isHandedBack =
+                handBackQueued() != null && (queue == null || !queue.anyMatch(Activation::isFromSibling));
+        if (isHandedBack || !conditions.hasQueuedRequests()) {
             storage.abortLongRecovery();
         }
+    }
+
+    private static boolean isFromSibling(EntityInput input) {
+        return input.message() instanceof RequestDelivery request && request.siblingId() != null;
     }
 
     private void completeErasure() {
@@ -671,10 +683,20 @@ public final class Activation extends EntityMailbox {
                 && !conditions.hasBacklog();
     }
 
-    /** Returns whether the entity cannot stop until something else has finished. Thread safe; the result may be stale. */
-    public boolean isDelayingHandOff() {
-        EntityInstance current = instance;
-        return current != null && (current.behavior().sideEffects().isHandlerRunning() || needs(Need.HAND_OFF_DELAY));
+    @Override
+    public void onWaitFor(String otherId) {
+        awaitedId = otherId;
+    }
+
+    /** Returns the entity of the same type that the running code has last waited for, if any. Thread safe. */
+    @Nullable
+    String awaitedId() {
+        return awaitedId;
+    }
+
+    /** Thread safe; the result may be stale. */
+    boolean hasBacklog() {
+        return conditions.hasBacklog();
     }
 
     /** Returns whether the entity could be evicted to make room for another. Must be called between two inputs. */

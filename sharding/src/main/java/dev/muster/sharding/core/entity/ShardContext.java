@@ -30,7 +30,6 @@ public final class ShardContext {
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
     private final UnreadableEntities unreadableEntities;
-    private final SiblingWaits siblingWaits = new SiblingWaits();
     private volatile Consumer<Object> wakeupSchedule = this::tellOwner;
     private volatile CompletableFuture<?> start = CompletableFuture.allOf();
     private volatile boolean isQuiescing;
@@ -38,6 +37,7 @@ public final class ShardContext {
     private volatile long stoppingSinceNanos;
     private volatile boolean isStopped;
     private volatile @Nullable Predicate<RequestDelivery> handBack;
+    private volatile SiblingWaits siblingWaits = SiblingWaits.NONE;
 
     public ShardContext(LocalEntities entities, ActorRef ownerActor, List<EntityFeature.Type> featureTypes) {
         this.entities = entities;
@@ -98,6 +98,10 @@ public final class ShardContext {
         return siblingWaits;
     }
 
+    public void setSiblingWaits(SiblingWaits current) {
+        siblingWaits = current;
+    }
+
     public boolean isRemembered() {
         return entities.typeContext().settings().remember() == Remember.ENTITIES;
     }
@@ -109,9 +113,6 @@ public final class ShardContext {
 
     public void setQuiescing(boolean isQuiescing) {
         this.isQuiescing = isQuiescing;
-        if (!isQuiescing) {
-            siblingWaits.clear();
-        }
     }
 
     /** Returns whether the senders are holding their requests, because a hand-off is being prepared or has begun. */

@@ -1,31 +1,71 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Records which entities of a moving shard wait for which others, directly or through further asks. An entity that is
- * waited for does not passivate, because that would discard its deferred replies. Thread safe.
+ * Which entities of a moving shard cannot stop until another of its entities has answered them. The move waits for
+ * these senders, so their requests must be handled on this node.
  */
-public final class SiblingWaits {
-    private final Map<String, Set<Activation>> waitersByEntity = new ConcurrentHashMap<>();
+public record SiblingWaits(Set<Pair> pairs) {
+    public static final SiblingWaits NONE = new SiblingWaits(Set.of());
 
-    public void add(String entityId, List<Activation> waiters) {
-        waitersByEntity
-                .computeIfAbsent(entityId, first -> ConcurrentHashMap.newKeySet())
-                .addAll(waiters);
+    /** The ids of two entities of one shard. */
+    public record Pair(String sender, String recipient) {
+        /** Returns null unless the request comes from another entity of its shard. */
+        public static @Nullable Pair of(RequestDelivery delivery) {
+            return delivery.siblingId() == null ? null : new Pair(delivery.siblingId(), delivery.entityId());
+        }
     }
 
-    /** Returns those that still delay the hand-off. */
-    public List<Activation> waitersFor(String entityId) {
-        return waitersByEntity.getOrDefault(entityId, Set.of()).stream()
-                .filter(Activation::isDelayingHandOff)
-                .toList();
+    /**
+     * Returns the current waits. They start at the entities that are blocked or delay the hand-off for a pipe, and
+     * continue through the asks of their recipients. A recipient with blocked requests is left out, because it would
+     * refuse them if they stayed.
+     *
+     * @param asking the pairs that have a held ask
+     */
+    public SiblingWaits update(Map<String, Activation> activations, Set<Pair> asking) {
+        Set<Pair> found = new HashSet<>();
+        Set<String> waiting = new HashSet<>();
+        activations.forEach((id, activation) -> {
+            String awaitedId = activation.awaitedId();
+            if (awaitedId != null) {
+                found.add(new Pair(id, awaitedId));
+                waiting.add(awaitedId);
+            }
+            if (activation.needs(EntityFeature.Need.HAND_OFF_DELAY)) {
+                waiting.add(id);
+            }
+        });
+        List<Pair> candidates = Stream.concat(asking.stream(), pairs.stream()).toList();
+        int foundBefore;
+        do {
+            foundBefore = found.size();
+            for (Pair pair : candidates) {
+                if (waiting.contains(pair.sender())) {
+                    found.add(pair);
+                    waiting.add(pair.recipient());
+                }
+            }
+        } while (found.size() > foundBefore);
+        found.removeIf(pair -> {
+            Activation recipient = activations.get(pair.recipient());
+            return recipient != null && recipient.hasBacklog();
+        });
+        return new SiblingWaits(found);
     }
 
-    public void clear() {
-        waitersByEntity.clear();
+    public boolean covers(RequestDelivery delivery) {
+        return delivery.siblingId() != null && pairs.contains(Pair.of(delivery));
+    }
+
+    boolean isAwaited(String entityId) {
+        return pairs.stream().anyMatch(pair -> pair.recipient().equals(entityId));
     }
 }

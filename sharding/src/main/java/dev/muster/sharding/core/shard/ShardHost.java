@@ -6,6 +6,7 @@ import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.core.entity.MeteredMailbox;
 import dev.muster.sharding.core.entity.ShardContext;
+import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.outbox.DeliveryProgress;
 import dev.muster.sharding.core.outbox.MessageRelay;
@@ -21,15 +22,14 @@ import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
@@ -223,41 +223,32 @@ public final class ShardHost {
         }
     }
 
-    /** Returns whether a move of the shard would have to wait for the sibling that has sent a request. */
-    public boolean isDelayingHandOff(RequestDelivery delivery) {
-        return !waitersBehind(delivery).isEmpty();
+    /**
+     * Determines which entities wait for each other during a hand-off, and keeps the recipients from passivating. Only
+     * the owner actor may call this.
+     *
+     * @param asking the pairs that have a held ask; null if no more waits are to be honored
+     */
+    public SiblingWaits updateSiblingWaits(@Nullable Set<SiblingWaits.Pair> asking) {
+        shard.setSiblingWaits(
+                asking == null ? SiblingWaits.NONE : shard.siblingWaits().update(activations, asking));
+        return shard.siblingWaits();
     }
 
     /**
-     * Delivers requests between the shard's entities, even if it is stopping. Each recipient then stays until nobody
-     * waits for it, so an earlier {@link AllPassivated} may no longer be true. Only the owner actor may call this.
+     * Delivers requests even if the shard is stopping, so an earlier {@link AllPassivated} may no longer be true. Only
+     * the owner actor may call this.
      */
     public void deliverToSiblings(List<RequestDelivery> deliveries) {
-        Set<Activation> recipients = new HashSet<>();
-        for (RequestDelivery delivery : deliveries) {
-            if (shard.areSendersHolding()) {
-                shard.siblingWaits().add(delivery.entityId(), waitersBehind(delivery));
-            }
-            recipients.add(deliver(delivery));
-        }
+        Set<Activation> recipients = deliveries.stream().map(this::deliver).collect(Collectors.toSet());
         if (shard.isStopping()) {
             recipients.forEach(activation -> activation.tell(Control.PASSIVATE));
         }
     }
 
-    /** Lets the recipients of {@link #deliverToSiblings} passivate. */
-    public void stopAwaitingSiblings() {
-        shard.siblingWaits().clear();
-    }
-
-    private List<Activation> waitersBehind(RequestDelivery delivery) {
-        Activation sender = activations.get(Objects.requireNonNull(delivery.siblingId()));
-        if (sender == null) {
-            return List.of();
-        }
-        return sender.isDelayingHandOff()
-                ? List.of(sender)
-                : shard.siblingWaits().waitersFor(sender.entityId());
+    /** Returns whether a hand-off is being prepared or has begun. */
+    public boolean isMoving() {
+        return shard.areSendersHolding();
     }
 
     /** Returns whether this type's entities are remembered, that is, reactivated automatically when the shard moves. */

@@ -101,8 +101,11 @@ public final class EntityThreads implements Extension, EntityExecutor {
         if (waiter == null) {
             return null;
         }
-        if (waiter.entityType().equals(typeName) && waiter.entityId().equals(entityId)) {
-            return selfWaitError(waiter.label());
+        if (waiter.entityType().equals(typeName)) {
+            if (waiter.entityId().equals(entityId)) {
+                return selfWaitError(waiter.label());
+            }
+            waiter.onWaitFor(entityId);
         }
         log.warnAboutAwait(waiter);
         return null;

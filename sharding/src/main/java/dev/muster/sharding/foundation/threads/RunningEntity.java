@@ -14,4 +14,7 @@ public interface RunningEntity {
     /** Returns the class of the request being handled, or null during activation, recovery and passivation. */
     @Nullable
     Class<?> currentRequest();
+
+    /** Is called before the entity's thread blocks for the reply of another entity of the same type. */
+    default void onWaitFor(String otherId) {}
 }
