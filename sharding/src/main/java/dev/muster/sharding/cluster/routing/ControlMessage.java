@@ -23,7 +23,10 @@ public sealed interface ControlMessage extends Envelope {
     /** Sent by the owner to its senders after the shard has stopped. */
     record ShardReleased(String type, int shard, NodeId owner, long epoch) implements ControlMessage {}
 
-    /** Sent by the coordinator to request a host's load, but only to members that advertise support for it. */
+    /**
+     * Sent by the coordinator to request a host's load, but only to members that advertise support for it. It also
+     * serves as a greeting between members that advertise no types.
+     */
     record QueryLoad(String type) implements ControlMessage, DeadLetterSuppression {}
 
     /** The host's reply to {@link QueryLoad}. */

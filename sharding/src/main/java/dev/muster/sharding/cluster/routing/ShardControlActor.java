@@ -24,6 +24,7 @@ import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberDowned;
 import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
+import org.apache.pekko.cluster.ClusterEvent.MemberUp;
 
 /**
  * Dispatches shard control messages and membership events to the routers and hand-off coordinators of this node. Each
@@ -70,7 +71,12 @@ final class ShardControlActor extends AbstractActorWithTimers {
     @Override
     public void preStart() {
         Cluster.get(getContext().getSystem())
-                .subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), MemberDowned.class, MemberRemoved.class);
+                .subscribe(
+                        getSelf(),
+                        ClusterEvent.initialStateAsEvents(),
+                        MemberUp.class,
+                        MemberDowned.class,
+                        MemberRemoved.class);
         getTimers().startTimerWithFixedDelay(Timer.TICK, Timer.TICK, TICK_INTERVAL);
     }
 
@@ -116,6 +122,9 @@ final class ShardControlActor extends AbstractActorWithTimers {
                         GracePeriodElapsed.class,
                         elapsed -> elapsed.router().onGracePeriodElapsed(elapsed.gracePeriodId()))
                 .matchEquals(Timer.TICK, tick -> node.tick(System.nanoTime()))
+                .match(
+                        MemberUp.class,
+                        up -> node.greet(ShardingNode.idOf(up.member().uniqueAddress())))
                 .match(MemberDowned.class, this::onMemberRemoved)
                 .match(MemberRemoved.class, this::onMemberRemoved)
                 .build();
@@ -131,6 +140,7 @@ final class ShardControlActor extends AbstractActorWithTimers {
     }
 
     private void reportLoad(QueryLoad query) {
+        node.memberOf(getSender()).ifPresent(node::onShardingMember);
         EntityRegion region = node.gateway(query.type());
         if (region != null && region.isHosting()) {
             getSender().tell(new LoadReported(query.type(), region.takeLoadReport(System.nanoTime())), getSelf());
@@ -138,8 +148,10 @@ final class ShardControlActor extends AbstractActorWithTimers {
     }
 
     private void onLoadReported(LoadReported message) {
-        node.memberOf(getSender())
-                .ifPresent(host -> node.balancing().onReport(message.type(), host.address(), message.report()));
+        node.memberOf(getSender()).ifPresent(host -> {
+            node.onShardingMember(host);
+            node.balancing().onReport(message.type(), host.address(), message.report());
+        });
     }
 
     /** Ignores requests from nodes that are no longer members. */

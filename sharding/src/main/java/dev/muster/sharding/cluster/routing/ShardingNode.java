@@ -86,6 +86,10 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     private final StreamTransport transport;
     private final AskRegistry asks;
     private final Map<String, EntityRegion> regions = new ConcurrentHashMap<>();
+
+    /** The members that have asked for a load report or sent one, and so run Muster's sharding. */
+    private final Set<NodeId> shardingMembers = ConcurrentHashMap.newKeySet();
+
     private final Map<String, HandOffCoordinator> handOffs = new ConcurrentHashMap<>();
     /** The entity types without a journal fence, whose events a former owner may still write. */
     private final Set<String> unfencedTypes;
@@ -136,6 +140,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         EntityRegion region = new EntityRegion(this, typeContext, settings, true);
         regions.put(typeContext.typeName(), region);
         region.start(settings);
+        members().forEach(this::greet);
         return region;
     }
 
@@ -524,11 +529,22 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         return true;
     }
 
-    /** A member that advertises no types may not run Muster's sharding at all, unless it has answered a stream. */
+    /** A member that advertises no types may not run Muster's sharding at all, unless it has shown that it does. */
     boolean mayHost(NodeId member, String typeName) {
         Set<String> roles = rolesOf(member);
         return TypeRoles.hostsType(roles, typeName)
-                && (!TypeRoles.parse(roles).isEmpty() || streamsTo(member).hasAnswered());
+                && (!TypeRoles.parse(roles).isEmpty() || shardingMembers.contains(member));
+    }
+
+    /** Finds out whether a member that advertises no types runs Muster's sharding, and shows it that this node does. */
+    void greet(NodeId member) {
+        if (!member.equals(self) && TypeRoles.parse(rolesOf(member)).isEmpty()) {
+            regions.keySet().forEach(typeName -> controlActorOf(member).tell(new QueryLoad(typeName), controlActor));
+        }
+    }
+
+    void onShardingMember(NodeId member) {
+        shardingMembers.add(member);
     }
 
     private Set<String> rolesOf(NodeId node) {
@@ -581,6 +597,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         handOffs.values().forEach(coordinator -> coordinator.onMemberRemoved(node));
         gracefulLeave.onMemberRemoved(node);
         senderHandOff.onMemberRemoved(node);
+        shardingMembers.remove(node);
         return CompletableFuture.allOf(gracePeriods.toArray(CompletableFuture[]::new))
                 .thenComposeAsync(elapsed -> transport.onNodeRemoved(node), transport.executor());
     }

@@ -69,10 +69,6 @@ public final class OutboundStreams {
         return queuedCount() == 0 && !(hasAnswered && isAwaitingCredit());
     }
 
-    public boolean hasAnswered() {
-        return hasAnswered;
-    }
-
     /** Returns whether a flush marker of the shard has not been sent yet, and so possibly requests before it. */
     public boolean hasUnsentFlush(String entityType, int shard) {
         return streams.stream()
