@@ -4,8 +4,11 @@ import static dev.muster.runtime.NodeStartTest.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.crdt.CrdtSettings;
+import dev.muster.crdt.Crdts;
 import dev.muster.membership.ClusterFormation;
 import dev.muster.membership.ContactPoint;
+import dev.muster.membership.Membership;
 import dev.muster.membership.NodeId;
 import dev.muster.runtime.join.ClusterJoiner;
 import dev.muster.runtime.startup.StartupPlan;
@@ -40,6 +43,8 @@ class SlowPartnerTest {
                 null,
                 List.of());
         ActorSystem<Void> partner = ActorSystem.create(Behaviors.empty(), "muster", plan.config());
+        // A starting node waits for the replicated data of every member.
+        Crdts.start(partner, Membership.start(partner), CrdtSettings.local());
         ClusterFormation.start(
                 partner,
                 ClusterJoiner.formationSettings(plan.settings(), new ContactPoint("127.0.0.1", partnerPort)),
