@@ -550,14 +550,10 @@ public final class Activation extends EntityMailbox {
     private void abortLongRecovery() {
         InputQueue queue = queueIfPresent();
         boolean isHandedBack =
-                handBackQueued() != null && (queue == null || !queue.anyMatch(Activation::isFromSibling));
+                handBackQueued() != null && (queue == null || !queue.anyMatch(EntityInput::isFromSibling));
         if (isHandedBack || !conditions.hasQueuedRequests()) {
             storage.abortLongRecovery();
         }
-    }
-
-    private static boolean isFromSibling(EntityInput input) {
-        return input.message() instanceof RequestDelivery request && request.siblingId() != null;
     }
 
     private void completeErasure() {

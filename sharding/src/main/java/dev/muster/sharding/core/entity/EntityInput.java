@@ -102,4 +102,9 @@ interface EntityInput {
 
     /** Is called instead of {@link #handle}. An input whose sender would not learn of the refusal may wait instead. */
     void refuse(EntityMailbox mailbox, Refusal refusal, @Nullable Throwable cause);
+
+    /** Returns whether this is a request from another entity of the same shard. */
+    default boolean isFromSibling() {
+        return false;
+    }
 }

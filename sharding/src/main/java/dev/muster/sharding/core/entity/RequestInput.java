@@ -46,6 +46,11 @@ final class RequestInput extends Mailbox.MessageNode {
     }
 
     @Override
+    public boolean isFromSibling() {
+        return delivery.siblingId() != null;
+    }
+
+    @Override
     public boolean isAwaited() {
         return !delivery.replyTo().isOneWay();
     }
