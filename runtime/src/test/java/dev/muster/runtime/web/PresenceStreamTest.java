@@ -231,7 +231,11 @@ class PresenceStreamTest {
         Client broken = new Client();
         broken.throwsOnList = true;
 
-        broken.open(room, "bob");
+        try {
+            broken.open(room, "bob");
+        } catch (IllegalStateException thrown) { // A list that is ready in time is delivered on this thread.
+            assertThat(thrown).hasMessage("broken client");
+        }
 
         await().until(() -> broken.hasListWith("bob") && ANN.equals(ann.last().data()));
         await().until(() -> room.list("bob").isEmpty());
