@@ -31,13 +31,17 @@ public final class TestStates implements DurableStateStoreProvider, DurableState
     static final AtomicReference<CompletableFuture<Void>> GATE =
             new AtomicReference<>(CompletableFuture.completedFuture(null));
 
-    private final Map<String, Row> rows = new ConcurrentHashMap<>();
+    /** The rows of the nodes that set {@code test-states.shared}. */
+    private static final Map<String, Row> SHARED_ROWS = new ConcurrentHashMap<>();
+
+    private final Map<String, Row> rows;
     private final Serialization serialization;
 
     private record Row(long revision, int serializer, String manifest, String latin1) {}
 
     public TestStates(ExtendedActorSystem system) {
         serialization = SerializationExtension.get(system);
+        rows = system.settings().config().hasPath("test-states.shared") ? SHARED_ROWS : new ConcurrentHashMap<>();
     }
 
     static void mend() {

@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.EntityTypeObserver;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.AskTarget;
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.subscription.Subscriptions;
 import org.jspecify.annotations.Nullable;
@@ -34,13 +35,8 @@ public interface EntityGateway extends AskTarget {
             return send(delivery, cachedActivation);
         }
 
-        /**
-         * Notes that an entity sends through this route, so that its requests stay in order if it moves. Returns
-         * whether it belongs to this route's shard.
-         */
-        default boolean addSender(String entityType, String entityId) {
-            return false;
-        }
+        /** Notes that an entity sends through this route, so that its requests stay in order if it moves. */
+        default void addSender(EntityName sender) {}
     }
 
     /** The gateways of one node. */

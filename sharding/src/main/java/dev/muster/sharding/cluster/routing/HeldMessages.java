@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class HeldMessages {
     private final Queue<RequestDelivery> handedBack = new ArrayDeque<>(0);
     private final Queue<RequestDelivery> unsent = new ArrayDeque<>();
+    /** The requests of entities that have moved here, while their earlier ones are still on the way. */
+    private final Queue<RequestDelivery> delayed = new ArrayDeque<>(0);
+
     private final MemoryBudget budget;
     private final IdempotentCalls calls;
     private final Counts ofType;
@@ -48,7 +51,7 @@ final class HeldMessages {
     }
 
     /** Adds a new request. Returns false if there is no room for it. */
-    boolean offer(RequestDelivery delivery, boolean mayOverdraw) {
+    boolean offer(RequestDelivery delivery, boolean mayOverdraw, boolean isDelayed) {
         int bytes = delivery.estimatedBytes();
         if (!budget.hasRoom(MemoryUse.UNSENT_REQUESTS, bytes, unsentBytes)
                 && !(mayOverdraw && budget.mayOverdraw(bytes))) {
@@ -61,7 +64,15 @@ final class HeldMessages {
         unsentBytes += bytes;
         budget.charge(MemoryUse.UNSENT_REQUESTS, bytes);
         delivery.markWaiting();
-        return unsent.add(delivery);
+        return (isDelayed ? delayed : unsent).add(delivery);
+    }
+
+    /** Makes delayed requests ready to be sent, except those that match. Until then, only {@link #tellCount} sees them. */
+    void endDelayUnless(Predicate<RequestDelivery> isStillDelayed) {
+        for (int left = delayed.size(); left > 0; left--) {
+            RequestDelivery next = delayed.remove();
+            (isStillDelayed.test(next) ? delayed : unsent).add(next);
+        }
     }
 
     /**
@@ -95,13 +106,13 @@ final class HeldMessages {
         });
     }
 
-    /** Returns the pairs of the shard's entities between which an ask is held. */
+    /** Returns the pairs of entities between which an ask is held. */
     Set<Pair> askingSiblings() {
         return unsent.stream().filter(HeldMessages::isSiblingAsk).map(Pair::of).collect(Collectors.toSet());
     }
 
     static boolean isSiblingAsk(RequestDelivery delivery) {
-        return delivery.siblingId() != null
+        return delivery.sender() != null
                 && !delivery.replyTo().isOneWay()
                 && !delivery.replyTo().isFinished();
     }
@@ -109,14 +120,14 @@ final class HeldMessages {
     /** Returns whether a request between these entities has been handed back, which no later one may overtake. */
     boolean hasHandedBack(@Nullable Pair pair) {
         return handedBack.stream()
-                .anyMatch(earlier -> earlier.siblingId() != null && Objects.equals(pair, Pair.of(earlier)));
+                .anyMatch(earlier -> earlier.sender() != null && Objects.equals(pair, Pair.of(earlier)));
     }
 
     /** Removes the requests between these pairs of entities, and returns those that are waiting, in order. */
     List<RequestDelivery> take(Set<Pair> pairs) {
         List<RequestDelivery> taken = new ArrayList<>();
         removeUnsentIf(delivery -> {
-            boolean isTaken = delivery.siblingId() != null && pairs.contains(Pair.of(delivery));
+            boolean isTaken = delivery.sender() != null && pairs.contains(Pair.of(delivery));
             if (isTaken && !delivery.replyTo().isFinished() && delivery.tryEndWaiting()) {
                 taken.add(delivery);
             }
@@ -155,7 +166,8 @@ final class HeldMessages {
     }
 
     long tellCount() {
-        return Stream.concat(handedBack.stream(), unsent.stream())
+        return Stream.of(handedBack, unsent, delayed)
+                .flatMap(Queue::stream)
                 .filter(delivery -> delivery.replyTo().isOneWay())
                 .count();
     }

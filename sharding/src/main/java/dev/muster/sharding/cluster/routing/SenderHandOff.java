@@ -15,6 +15,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -22,9 +24,10 @@ import org.slf4j.Logger;
  *
  * <p>When a shard stops, the last requests of its entities may still be held on this node or be on their way, and those
  * from the next owner could overtake them. The shard cannot wait for them, because their recipients may be moving too,
- * and waiting for it in turn. It therefore tells all possible next owners to wait, and stops once they have confirmed
- * that. The next owner accepts requests as usual, but runs no entity of the shard until this node reports that the
- * earlier requests are in their mailboxes, or is removed.
+ * and waiting for it in turn. It therefore tells all possible next owners which shards these requests are for, and stops
+ * once they have confirmed that. The next owner runs the entities as usual, because a recipient may be waiting for them.
+ * It only holds their requests to each of those shards, until this node reports that the earlier ones are in their
+ * mailboxes, or is removed.
  */
 final class SenderHandOff {
     private static final Logger LOG = OneLineLogger.of(SenderHandOff.class);
@@ -41,10 +44,23 @@ final class SenderHandOff {
     /** The markers whose echo is awaited, by the number that each has in place of an ownership epoch. */
     private final Map<Long, CompletableFuture<Boolean>> echoes = new ConcurrentHashMap<>();
 
+    /** When each recent wait of this node ends at the latest. */
     private final Map<Wait, CompletableFuture<Boolean>> waits = new ConcurrentHashMap<>();
 
     /** The wait of a shard for the requests from one of its ownership epochs on another node. */
-    private record Wait(String entityType, int shard, NodeId formerOwner, long epoch) {}
+    record Wait(ShardRouter source, NodeId formerOwner, long epoch) {}
+
+    /**
+     * A shard that has stopped on this node.
+     *
+     * @param earlierWaits those that may still hold its requests here, because it had only just arrived
+     */
+    private record Departure(ShardRouter source, long epoch, Set<NodeId> nextOwners, Set<Wait> earlierWaits) {
+        @Nullable
+        NodeId locateSettledOwner(ShardRouter recipient) {
+            return recipient.hasAnyWait(earlierWaits) ? null : recipient.locateSettledOwner();
+        }
+    }
 
     SenderHandOff(ShardingNode node) {
         this.node = node;
@@ -58,22 +74,22 @@ final class SenderHandOff {
      */
     CompletableFuture<?> onEntitiesStopped(ShardRouter source, long epoch) {
         List<ShardRouter> recipients = source.takeRecipients();
-        recipients.removeIf(router -> !hasNextOwner(router) || isDelivered(router));
         if (recipients.isEmpty() || !hasNextOwner(source)) {
             return CompletableFuture.allOf();
         }
-        unfinishedCount.incrementAndGet();
         Set<NodeId> nextOwners = node.gracefulLeave().stayingMembers();
         nextOwners.removeIf(member -> !node.mayHost(member, source.typeName()));
-        StreamItem wait =
-                new StreamItem.AwaitSender(source.typeName(), source.shard().number(), epoch, false);
-        StreamItem end =
-                new StreamItem.AwaitSender(source.typeName(), source.shard().number(), epoch, true);
-        List<CompletableFuture<?>> confirmations = new ArrayList<>();
-        for (NodeId member : nextOwners) {
-            node.streamsTo(member).send(0, wait);
-            confirmations.add(sendMarker(member, 0, source));
+        Set<Wait> earlierWaits =
+                waits.keySet().stream().filter(wait -> wait.source() == source).collect(Collectors.toSet());
+        Departure departure = new Departure(source, epoch, nextOwners, earlierWaits);
+        recipients.removeIf(router -> !hasNextOwner(router) || isDelivered(departure.locateSettledOwner(router)));
+        if (recipients.isEmpty()) {
+            return CompletableFuture.allOf();
         }
+        unfinishedCount.incrementAndGet();
+        announce(departure, recipients, false);
+        List<CompletableFuture<?>> confirmations = new ArrayList<>();
+        nextOwners.forEach(member -> confirmations.add(sendMarker(member, 0, source)));
         CompletableFuture<Boolean> delivered = threads.completeOnTimeout(new CompletableFuture<>(), false, MAX_WAIT);
         CompletableFuture<?> unused = delivered.thenAccept(isInTime -> {
             if (!isInTime) {
@@ -83,11 +99,26 @@ final class SenderHandOff {
                         source.shard(),
                         MAX_WAIT.toSeconds());
             }
-            nextOwners.forEach(member -> node.streamsTo(member).send(0, end));
             unfinishedCount.decrementAndGet();
         });
-        pollRoutes(recipients, new ArrayList<>(), delivered);
+        pollRoutes(departure, recipients, new ArrayList<>(), delivered);
         return allOf(confirmations);
+    }
+
+    /** Begins or ends the next owners' wait for these recipients. */
+    private void announce(Departure departure, List<ShardRouter> recipients, boolean isOver) {
+        ShardRouter source = departure.source();
+        recipients.stream()
+                .collect(Collectors.groupingBy(
+                        ShardRouter::typeName,
+                        Collectors.mapping(router -> router.shard().number(), Collectors.toList())))
+                .forEach((typeName, shards) -> {
+                    StreamItem item = new StreamItem.AwaitSender(
+                            source.typeName(), source.shard().number(), departure.epoch(), typeName, shards, isOver);
+                    departure
+                            .nextOwners()
+                            .forEach(member -> node.streamsTo(member).send(0, item));
+                });
     }
 
     /** Returns whether a next owner is still waiting for this node. */
@@ -99,25 +130,28 @@ final class SenderHandOff {
         return !router.region().hasNoHost() && node.gracefulLeave().hasNextOwner(router.typeName());
     }
 
-    private boolean isDelivered(ShardRouter router) {
-        NodeId owner = router.locateSettledOwner();
+    private boolean isDelivered(@Nullable NodeId owner) {
         return owner != null
                 && (owner.equals(node.self()) || node.streamsTo(owner).isDelivered());
     }
 
     /** Sends markers behind the requests to each recipient as soon as its route is open. */
     private void pollRoutes(
-            List<ShardRouter> recipients, List<CompletableFuture<?>> arrivals, CompletableFuture<Boolean> delivered) {
+            Departure departure,
+            List<ShardRouter> recipients,
+            List<CompletableFuture<?>> reports,
+            CompletableFuture<Boolean> delivered) {
         List<ShardRouter> closed = new ArrayList<>();
+        List<ShardRouter> settled = new ArrayList<>();
         Map<NodeId, List<ShardRouter>> open = new HashMap<>();
         for (ShardRouter router : recipients) {
-            NodeId owner = router.locateSettledOwner();
-            if (owner == null && hasNextOwner(router)) {
-                closed.add(router);
-            } else if (owner != null && !owner.equals(node.self())) {
+            NodeId owner = departure.locateSettledOwner(router);
+            (owner == null && hasNextOwner(router) ? closed : settled).add(router);
+            if (owner != null && !owner.equals(node.self())) {
                 open.computeIfAbsent(owner, first -> new ArrayList<>()).add(router);
             }
         }
+        List<CompletableFuture<?>> arrivals = new ArrayList<>();
         open.forEach((owner, routers) -> {
             // A marker can pass only those requests to other shards that are still queued.
             for (ShardRouter router : node.streamsTo(owner).queuedCount() == 0 ? routers.subList(0, 1) : routers) {
@@ -126,10 +160,15 @@ final class SenderHandOff {
                 }
             }
         });
+        if (!settled.isEmpty()) {
+            reports.add(allOf(arrivals).thenRun(() -> announce(departure, settled, true)));
+        }
         if (closed.isEmpty()) {
-            CompletableFuture<?> unused = allOf(arrivals).thenRun(() -> delivered.complete(true));
+            CompletableFuture<?> unused = allOf(reports).thenRun(() -> delivered.complete(true));
         } else if (!delivered.isDone()) {
-            node.asks().schedule(POLL_INTERVAL.toNanos(), () -> pollRoutes(closed, arrivals, delivered), () -> {});
+            node.asks()
+                    .schedule(
+                            POLL_INTERVAL.toNanos(), () -> pollRoutes(departure, closed, reports, delivered), () -> {});
         }
     }
 
@@ -154,31 +193,35 @@ final class SenderHandOff {
     }
 
     void onAwaitSender(NodeId from, StreamItem.AwaitSender item) {
-        Wait wait = new Wait(item.entityType(), item.shard(), from, item.epoch());
-        CompletableFuture<Boolean> ended = waits.computeIfAbsent(wait, first -> new CompletableFuture<>());
-        CompletableFuture<?> unused = ended.thenRun(() -> waits.remove(wait));
-        if (item.isOver()) {
-            ended.complete(true);
-        } else {
-            unused = threads.completeOnTimeout(ended, false, MAX_WAIT);
+        EntityRegion senders = node.gateway(item.entityType());
+        EntityRegion receivers = node.gateway(item.recipientType());
+        if (senders == null
+                || receivers == null
+                || item.shard() >= senders.routers().size()) {
+            return;
         }
+        Wait wait = new Wait(senders.routers().get(item.shard()), from, item.epoch());
+        List<ShardRouter> recipients = item.recipientShards().stream()
+                .filter(shard -> shard < receivers.routers().size())
+                .map(receivers.routers()::get)
+                .toList();
+        Runnable end = () -> recipients.forEach(router -> router.endWait(wait));
+        if (item.isOver()) {
+            end.run();
+            return;
+        }
+        recipients.forEach(router -> router.beginWait(wait));
+        CompletableFuture<Boolean> expiry = waits.computeIfAbsent(
+                wait, first -> threads.completeOnTimeout(new CompletableFuture<>(), false, MAX_WAIT));
+        CompletableFuture<?> unused = expiry.thenRun(end).thenRun(() -> waits.remove(wait));
     }
 
     void onMemberRemoved(NodeId removed) {
-        waits.forEach((wait, ended) -> {
+        waits.forEach((wait, expiry) -> {
             if (wait.formerOwner().equals(removed)) {
-                ended.complete(false);
+                expiry.complete(false);
             }
         });
-    }
-
-    /** Returns a future that completes when the entities of a shard that starts on this node may run. */
-    CompletableFuture<?> whenEntitiesMayRun(ShardRouter router) {
-        return allOf(waits.entrySet().stream()
-                .filter(wait -> wait.getKey().shard() == router.shard().number()
-                        && wait.getKey().entityType().equals(router.typeName()))
-                .map(Map.Entry::getValue)
-                .toList());
     }
 
     private static CompletableFuture<?> allOf(Collection<? extends CompletableFuture<?>> futures) {

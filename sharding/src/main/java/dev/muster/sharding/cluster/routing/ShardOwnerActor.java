@@ -14,6 +14,7 @@ import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.core.shard.OverdueWork;
 import dev.muster.sharding.core.shard.ShardHost;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -64,7 +66,11 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     private final Set<NodeId> handBackMembers = new HashSet<>();
     private SiblingWaits siblingWaits = SiblingWaits.NONE;
+    /** The asks of siblings that were pending when the shard began to stop. Later ones are held by the router. */
+    private List<RequestDelivery> earlierAsks = List.of();
+
     private boolean servesSiblings = true;
+    private boolean servesOtherShards;
     private boolean isPassivating;
     private boolean hasPassivatedAll;
     private boolean areNextOwnersWaiting;
@@ -106,7 +112,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         LATE,
         /** The entities have had their time to work off their queues. */
         HAND_BACK,
-        /** The router holds an ask from one of the shard's entities to another, or such an ask may have ended. */
+        /** The router holds an ask from an entity on this node, or such an ask may have ended. */
         SIBLING_ASK,
         /** The entities have had their time to finish waiting for each other. */
         SIBLINGS_LATE,
@@ -127,7 +133,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
         this.storageActors = new ShardStorageActors(
                 getContext(), getTimers(), region.protocol(), router.shard().number(), host);
-        host.runEntitiesAfter(node.senderHandOff().whenEntitiesMayRun(router));
+
         host.sendWakeupCommandsTo(storageActors::sendWakeupCommand);
         OverdueWork.of(getContext().getSystem()).publish(host);
     }
@@ -257,30 +263,40 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
             isPassivating = true;
             getTimers().startSingleTimer(Signal.HAND_BACK, Signal.HAND_BACK, ShardHost.QUEUE_GRACE_PERIOD);
             getTimers().startSingleTimer(Signal.SIBLINGS_LATE, Signal.SIBLINGS_LATE, MAX_SIBLING_WAIT);
-            serveSiblings();
-            host.passivateAll();
+            earlierAsks = router.pendingSiblingAsks();
+            host.passivateAll(this::serveSiblings);
         }
     }
 
     private void startHandBack() {
+        servesOtherShards = true; // A shard that stops promptly lets its next owner answer them.
         serveSiblings();
         handBack = new QueueHandBack(router, ownership.epoch());
         handBackMembers.addAll(node.members());
         host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
     }
 
-    /** Delivers the held asks that keep their senders, and thus the shard, from stopping. */
+    /** Delivers the held asks that keep their senders, and thus a shard, from stopping. */
     private void serveSiblings() {
-        Set<SiblingWaits.Pair> asking = new HashSet<>(router.askingSiblings());
+        Set<SiblingWaits.Pair> held = router.askingSiblings();
+        Set<SiblingWaits.Pair> asking = new HashSet<>(held);
+        earlierAsks.stream()
+                .filter(HeldMessages::isSiblingAsk)
+                .map(SiblingWaits.Pair::of)
+                .forEach(asking::add);
         boolean isServing = servesSiblings && host.isMoving();
         SiblingWaits previous = siblingWaits;
-        siblingWaits = host.updateSiblingWaits(isServing ? asking : null);
+        siblingWaits = host.updateSiblingWaits(
+                isServing ? asking : null, sender -> servesOtherShards ? router.findInOtherShard(sender) : null);
         if (handBack != null && !siblingWaits.equals(previous)) {
             host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
         }
         if (isServing && !(asking.isEmpty() && siblingWaits.pairs().isEmpty())) {
-            asking.retainAll(siblingWaits.pairs());
-            router.deliverToSiblings(host, asking);
+            router.deliverToSiblings(
+                    host,
+                    siblingWaits.pairs().stream()
+                            .filter(pair -> pair.isLoop() || held.contains(pair))
+                            .collect(Collectors.toSet()));
             getTimers().startSingleTimer(Signal.SIBLING_ASK, Signal.SIBLING_ASK, SIBLING_POLL_INTERVAL);
         }
     }

@@ -18,6 +18,7 @@ import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.foundation.observation.EntityStep;
 import dev.muster.sharding.foundation.request.Admission;
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -25,11 +26,13 @@ import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +59,9 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     /** The routers through which the shard's entities have sent asks and tells on this node. */
     private final Set<ShardRouter> recipients = ConcurrentHashMap.newKeySet();
 
+    /** The waits that delay the requests of some shards to this one. Replaced under the lock. */
+    private volatile Set<SenderHandOff.Wait> waits = Set.of();
+
     private final Target holdTarget = delivery -> hold(delivery, false);
     private final Target localTarget = this::deliverLocally;
     private volatile Target target = holdTarget;
@@ -75,7 +81,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     @GuardedBy("this")
     private long heldSinceNanos;
 
-    /** The host whose owner actor has been told of a held ask between two of its entities, and has not looked yet. */
+    /** The host whose owner actor has been told of a held ask from an entity, and has not looked yet. */
     @GuardedBy("this")
     private @Nullable ShardHost notifiedHost;
 
@@ -144,14 +150,52 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     }
 
     @Override
-    public boolean addSender(String entityType, String entityId) {
-        EntityRegion senders = region.node().gateway(entityType);
-        if (senders == null) {
+    public void addSender(EntityName sender) {
+        ShardRouter source = routerOf(sender);
+        if (source != null) {
+            source.recipients.add(this);
+        }
+    }
+
+    private @Nullable ShardRouter routerOf(EntityName entity) {
+        EntityRegion ofType = region.node().gateway(entity.type());
+        return ofType == null ? null : ofType.router(entity.id());
+    }
+
+    /** Holds the requests from the entities of a shard, which has yet to start on this node. */
+    synchronized void beginWait(SenderHandOff.Wait wait) {
+        waits = Stream.concat(waits.stream(), Stream.of(wait)).collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** A sender that still sees the wait takes the lock, so it cannot overtake the requests that are released. */
+    synchronized void endWait(SenderHandOff.Wait wait) {
+        if (!waits.contains(wait)) {
+            return;
+        }
+        Set<SenderHandOff.Wait> others =
+                waits.stream().filter(other -> !other.equals(wait)).collect(Collectors.toUnmodifiableSet());
+        int heldBefore = heldMessages.size();
+        heldMessages.endDelayUnless(delivery -> isDelayed(delivery, others));
+        if (target != holdTarget) {
+            heldMessages.drainTo(target::deliverHeld);
+        } else if (heldMessages.size() > heldBefore) {
+            reportSiblingAsk();
+            onHeld(heldBefore == 0);
+        }
+        waits = others;
+    }
+
+    boolean hasAnyWait(Set<SenderHandOff.Wait> candidates) {
+        return !Collections.disjoint(waits, candidates);
+    }
+
+    private boolean isDelayed(RequestDelivery delivery, Set<SenderHandOff.Wait> current) {
+        EntityName sender = delivery.sender();
+        if (sender == null || current.isEmpty()) {
             return false;
         }
-        ShardRouter source = senders.router(entityId);
-        source.recipients.add(this);
-        return source == this;
+        ShardRouter source = routerOf(sender);
+        return current.stream().anyMatch(wait -> wait.source() == source);
     }
 
     /** Returns and forgets the routers that the shard's entities have used. They must all have stopped. */
@@ -218,7 +262,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         ShardHost localHost;
         int ticket = gate.enter();
         try {
-            Target current = target;
+            Target current = isDelayed(delivery, waits) ? holdTarget : target;
             localHost = current == localTarget ? host : null;
             if (localHost == null) {
                 rejectionReason = current == holdTarget ? hold(delivery, mayOverdraw) : current.deliver(delivery);
@@ -296,10 +340,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             region.asks().idempotentCalls().renewing(target::deliverHeld).accept(delivery);
             return;
         }
-        if (heldMessages.isEmpty()) {
+        heldMessages.addHandedBack(delivery);
+        onHeld(heldMessages.size() == 1);
+    }
+
+    @GuardedBy("this")
+    private void onHeld(boolean isFirst) {
+        if (isFirst) {
             heldSinceNanos = System.nanoTime();
         }
-        heldMessages.addHandedBack(delivery);
         region.onMessageHeld();
         applyOutputs(route.onMessageHeld(System.nanoTime()));
     }
@@ -390,8 +439,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     void onMemberRemoved(NodeId node) {
         updateRoute(() -> route.onMemberRemoved(node, System.nanoTime()));
-        ShardHost serving = host;
-        ShardHost current = serving == null ? stoppingHost : serving;
+        ShardHost current = servingOrStoppingHost();
         if (current != null) {
             current.ownerActor().tell(new ShardOwnerActor.MemberRemoved(node), ActorRef.noSender());
         }
@@ -446,7 +494,27 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
                 () -> stopping.ownerActor().tell(ShardOwnerActor.SendersDrained.INSTANCE, ActorRef.noSender()));
     }
 
-    /** Returns the pairs of the shard's entities between which an ask is held. The next such ask is reported again. */
+    /** Returns the pending asks of this node's entities to the shard, wherever they are. */
+    List<RequestDelivery> pendingSiblingAsks() {
+        return region.asks().pendingRequestsOfEntities().stream()
+                .filter(ask -> ask.entityType().equals(typeName()) && region.router(ask.entityId()) == this)
+                .toList();
+    }
+
+    /** Returns the local activation of an entity, unless it belongs to this shard. */
+    @Nullable
+    Activation findInOtherShard(EntityName entity) {
+        ShardRouter other = routerOf(entity);
+        ShardHost local = other == null || other == this ? null : other.servingOrStoppingHost();
+        return local == null ? null : local.findActivation(entity.id());
+    }
+
+    private @Nullable ShardHost servingOrStoppingHost() {
+        ShardHost serving = host;
+        return serving == null ? stoppingHost : serving;
+    }
+
+    /** Returns the pairs of entities between which an ask is held. The next such ask is reported again. */
     synchronized Set<SiblingWaits.Pair> askingSiblings() {
         notifiedHost = null;
         return heldMessages.askingSiblings();
@@ -464,7 +532,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     @GuardedBy("this")
     private void reportSiblingAsk() {
-        ShardHost local = host == null ? stoppingHost : host;
+        ShardHost local = servingOrStoppingHost();
         if (local != null && local != notifiedHost) {
             notifiedHost = local;
             local.ownerActor().tell(ShardOwnerActor.Signal.SIBLING_ASK, ActorRef.noSender());
@@ -616,23 +684,26 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     private @Nullable String hold(RequestDelivery delivery, boolean mayOverdraw) {
         synchronized (this) {
-            if (target != holdTarget) {
+            boolean isDelayed = isDelayed(delivery, waits);
+            if (target != holdTarget && !isDelayed) {
                 return target.deliver(delivery);
             }
-            if (!heldMessages.offer(delivery, mayOverdraw)) {
+            if (!heldMessages.offer(delivery, mayOverdraw, isDelayed)) {
+                if (isDelayed) {
+                    return "the sender has just moved, and the limit of held messages is reached";
+                }
                 return region.hasNoHost()
                         ? region.describeNoHost() + "; the limit of held messages is reached"
                         : "the owner of shard " + shard
                                 + " is not known yet, and the limit of held messages is reached";
             }
+            if (isDelayed) {
+                return null;
+            }
             if (HeldMessages.isSiblingAsk(delivery)) {
                 reportSiblingAsk();
             }
-            if (heldMessages.size() == 1) {
-                heldSinceNanos = System.nanoTime();
-            }
-            region.onMessageHeld();
-            applyOutputs(route.onMessageHeld(System.nanoTime()));
+            onHeld(heldMessages.size() == 1);
             return null;
         }
     }

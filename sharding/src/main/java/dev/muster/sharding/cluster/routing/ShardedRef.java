@@ -34,6 +34,7 @@ import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.subscription.Feeds;
 import dev.muster.sharding.foundation.subscription.PollTarget;
 import dev.muster.sharding.foundation.subscription.Subscriptions;
+import dev.muster.sharding.foundation.threads.RunningEntity;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -354,7 +355,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             return failBeforeSending(noLeaseException(), activity);
         }
-        String siblingId = registerSender();
+        EntityName from = registerSender();
         EntityTypeContext type = gateway.typeContext();
         RequestDelivery content;
         try {
@@ -369,7 +370,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
         RequestDelivery delivery = content.withPurpose(purpose)
                 .withContext(ofCall)
-                .withSiblingId(siblingId)
+                .withSender(from)
                 .withReplyTo(pending);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (send != null) {
@@ -397,7 +398,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             throw noLeaseException();
         }
-        String siblingId = registerSender();
+        EntityName from = registerSender();
         String trace = gateway.observer().traceTell(id, request.getClass());
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
@@ -406,17 +407,27 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         RequestDelivery delivery = gateway.typeContext()
                 .toDelivery(id, request, replyTo, null, trace)
                 .withContext(contextToSend())
-                .withSiblingId(siblingId);
+                .withSender(from);
         if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
             send(delivery);
         }
     }
 
-    /** Returns the sender's id if it is another entity of the same shard. */
-    private @Nullable String registerSender() {
-        return sender != null && route.addSender(sender.typeName(), sender.id()) && !id.equals(sender.id())
-                ? sender.id()
-                : null;
+    private @Nullable EntityName registerSender() {
+        EntityName name = findSender();
+        if (name != null) {
+            route.addSender(name);
+        }
+        return name;
+    }
+
+    /** A handler may also use a reference that it did not create, for example in an injected service. */
+    private @Nullable EntityName findSender() {
+        if (sender != null) {
+            return new EntityName(sender.typeName(), sender.id());
+        }
+        RunningEntity handling = gateway.asks().threads().handlingEntity();
+        return handling == null ? null : new EntityName(handling.entityType(), handling.entityId());
     }
 
     private boolean maySend() {

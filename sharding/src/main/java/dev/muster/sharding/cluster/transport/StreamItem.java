@@ -4,6 +4,7 @@ import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.util.List;
 
 /** One message on a stream. */
 public sealed interface StreamItem {
@@ -89,13 +90,20 @@ public sealed interface StreamItem {
     record HandBackMarker(String entityType, int shard, long epoch, boolean isEcho) implements Marker {}
 
     /**
-     * Makes the receiver wait before it runs the entities of a shard, because requests that they have sent on the
-     * shard's former owner are still on their way. A second item ends the wait.
+     * Makes the receiver hold the requests from one shard's entities to other shards, because those that they have sent
+     * on the shard's former owner are still on their way. Later items end the wait for some of these recipients each.
      */
-    record AwaitSender(String entityType, int shard, long epoch, boolean isOver) implements StreamItem {
+    record AwaitSender(
+            String entityType,
+            int shard,
+            long epoch,
+            String recipientType,
+            List<Integer> recipientShards,
+            boolean isOver)
+            implements StreamItem {
         @Override
         public int payloadBytes() {
-            return 0;
+            return Integer.BYTES * recipientShards.size();
         }
     }
 

@@ -22,6 +22,7 @@ import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.request.WireFields;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -150,9 +151,20 @@ public final class StreamItemCodec {
             out.writeString(await.entityType())
                     .writeVarint(await.shard())
                     .writeVarint(await.epoch())
-                    .writeVarint(await.isOver() ? 1 : 0);
+                    .writeString(await.recipientType())
+                    .writeVarint(await.recipientShards().size());
+            await.recipientShards().forEach(out::writeVarint);
+            out.writeVarint(await.isOver() ? 1 : 0);
         }
         return new Cbor(out.toBytes());
+    }
+
+    private static List<Integer> readShards(FrameReader in) {
+        List<Integer> shards = new ArrayList<>();
+        for (long left = in.readVarint(); left > 0; left--) {
+            shards.add(WireFields.readShard(in));
+        }
+        return shards;
     }
 
     private static RequestContext contextOf(StreamItem item) {
@@ -340,6 +352,8 @@ public final class StreamItemCodec {
                         WireFields.readName(in),
                         WireFields.readShard(in),
                         in.readVarint(),
+                        WireFields.readName(in),
+                        readShards(in),
                         in.readVarintAtMost(1) == 1);
                 in.endSection(end);
                 handler.onAwaitSender(item);

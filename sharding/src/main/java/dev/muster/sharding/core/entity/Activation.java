@@ -21,6 +21,7 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.ThreadProgress;
@@ -65,7 +66,7 @@ public final class Activation extends EntityMailbox {
     /** Whether the restart tracker has a record of this entity. It saves a lookup after each input. */
     private boolean isOnFailureStreak;
 
-    private volatile @Nullable String awaitedId;
+    private volatile @Nullable EntityName awaited;
 
     /**
      * What the activations of a shard need from the code that keeps them.
@@ -99,8 +100,8 @@ public final class Activation extends EntityMailbox {
             LOG.error("Failed to process a message for [{}]; stopping the entity", label(), thrown);
             perform(lifecycle().abort(), thrown);
         }
-        if (awaitedId != null) {
-            awaitedId = null;
+        if (awaited != null) {
+            awaited = null;
         }
         if (!lifecycle().isWaitingForStore()) {
             onInputEnded();
@@ -680,14 +681,14 @@ public final class Activation extends EntityMailbox {
     }
 
     @Override
-    public void onWaitFor(String otherId) {
-        awaitedId = otherId;
+    public void onWaitFor(String otherType, String otherId) {
+        awaited = new EntityName(otherType, otherId);
     }
 
-    /** Returns the entity of the same type that the running code has last waited for, if any. Thread safe. */
+    /** Returns the entity that the running code has last waited for, if any. Thread safe. */
     @Nullable
-    String awaitedId() {
-        return awaitedId;
+    EntityName awaited() {
+        return awaited;
     }
 
     /** Thread safe; the result may be stale. */

@@ -251,7 +251,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     boolean drain() {
         return behavior.drain()
                 && !mailbox.needs(Need.HAND_OFF_DELAY)
-                && !mailbox.shard().siblingWaits().isAwaited(mailbox.entityId());
+                && !mailbox.shard().siblingWaits().isAwaited(mailbox.name());
     }
 
     /** Runs {@code onPassivate}, and starts a write if it has given deferred replies. */

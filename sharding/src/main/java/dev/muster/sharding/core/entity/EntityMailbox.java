@@ -9,6 +9,7 @@ import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.sharding.core.lifecycle.Phase;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
@@ -46,7 +47,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     private @Nullable List<RequestDelivery> heldTells;
 
     EntityMailbox(ShardContext shard, String id) {
-        super(shard.entities(), shard.executor(), id);
+        super(shard.entities(), shard.entities().executor(), id);
         this.shard = shard;
         this.id = id;
     }
@@ -54,6 +55,10 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     @Override
     public final String entityId() {
         return id;
+    }
+
+    final EntityName name() {
+        return new EntityName(entityType(), id);
     }
 
     @Override

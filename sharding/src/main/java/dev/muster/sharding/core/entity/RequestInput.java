@@ -47,7 +47,7 @@ final class RequestInput extends Mailbox.MessageNode {
 
     @Override
     public boolean isFromSibling() {
-        return delivery.siblingId() != null;
+        return delivery.sender() != null;
     }
 
     @Override

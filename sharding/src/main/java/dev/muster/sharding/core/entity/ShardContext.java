@@ -7,8 +7,6 @@ import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.keyed.UnstoredReplies;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -31,7 +29,7 @@ public final class ShardContext {
     private final UnstoredReplies unstoredReplies;
     private final UnreadableEntities unreadableEntities;
     private volatile Consumer<Object> wakeupSchedule = this::tellOwner;
-    private volatile CompletableFuture<?> start = CompletableFuture.allOf();
+
     private volatile boolean isQuiescing;
     private volatile boolean isStopping;
     private volatile long stoppingSinceNanos;
@@ -52,21 +50,6 @@ public final class ShardContext {
 
     public LocalEntities entities() {
         return entities;
-    }
-
-    public void runEntitiesAfter(CompletableFuture<?> newStart) {
-        start = newStart.copy();
-    }
-
-    /** Returns the executor for a new activation. */
-    Executor executor() {
-        Executor pool = entities.executor();
-        CompletableFuture<?> awaited = start;
-        return awaited.isDone()
-                ? pool
-                : task -> {
-                    CompletableFuture<?> unused = awaited.thenRun(() -> pool.execute(task));
-                };
     }
 
     RequestAdmission admission() {
@@ -132,7 +115,6 @@ public final class ShardContext {
 
     public void markStopped() {
         isStopped = true;
-        start.complete(null);
     }
 
     /** Returns whether the shard is about to stop and its entities are being passivated. */

@@ -1,71 +1,93 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which entities of a moving shard cannot stop until another of its entities has answered them. The move waits for
- * these senders, so their requests must be handled on this node.
+ * Which entities cannot stop until an entity of a moving shard has answered them. Siblings are entities on one node. The
+ * move waits for these senders, directly or through another move, so their requests must be handled on this node.
  */
 public record SiblingWaits(Set<Pair> pairs) {
     public static final SiblingWaits NONE = new SiblingWaits(Set.of());
 
-    /** The ids of two entities of one shard. */
-    public record Pair(String sender, String recipient) {
-        /** Returns null unless the request comes from another entity of its shard. */
+    /** The two ends of a request between siblings. */
+    public record Pair(EntityName sender, EntityName recipient) {
+        /** Returns null unless the request comes from an entity on this node. */
         public static @Nullable Pair of(RequestDelivery delivery) {
-            return delivery.siblingId() == null ? null : new Pair(delivery.siblingId(), delivery.entityId());
+            EntityName sender = delivery.sender();
+            return sender == null ? null : new Pair(sender, new EntityName(delivery.entityType(), delivery.entityId()));
+        }
+
+        public boolean isLoop() {
+            return sender.equals(recipient);
         }
     }
 
     /**
-     * Returns the current waits. They start at the entities that are blocked or delay the hand-off for a pipe, and
-     * continue through the asks of their recipients. A recipient with blocked requests is left out, because it would
-     * refuse them if they stayed.
+     * Returns the current waits. They start at the entities that are blocked or delay a hand-off for a pipe, and
+     * continue through the asks of their recipients. A recipient may also need its requests to itself. One with blocked
+     * requests is left out, because it would refuse them if they stayed.
      *
-     * @param asking the pairs that have a held ask
+     * @param asking the pairs that have a pending ask
      */
-    public SiblingWaits update(Map<String, Activation> activations, Set<Pair> asking) {
+    public SiblingWaits update(
+            String typeName,
+            Map<String, Activation> activations,
+            Set<Pair> asking,
+            Function<EntityName, @Nullable Activation> otherShards) {
         Set<Pair> found = new HashSet<>();
-        Set<String> waiting = new HashSet<>();
-        activations.forEach((id, activation) -> {
-            String awaitedId = activation.awaitedId();
-            if (awaitedId != null) {
-                found.add(new Pair(id, awaitedId));
-                waiting.add(awaitedId);
+        Set<EntityName> waiting = new HashSet<>();
+        for (Activation activation : activations.values()) {
+            EntityName awaited = activation.awaited();
+            if (awaited != null && awaited.type().equals(typeName)) {
+                found.add(new Pair(activation.name(), awaited));
             }
             if (activation.needs(EntityFeature.Need.HAND_OFF_DELAY)) {
-                waiting.add(id);
+                waiting.add(activation.name());
             }
-        });
+        }
         List<Pair> candidates = Stream.concat(asking.stream(), pairs.stream()).toList();
-        int foundBefore;
-        do {
-            foundBefore = found.size();
-            for (Pair pair : candidates) {
-                if (waiting.contains(pair.sender())) {
-                    found.add(pair);
-                    waiting.add(pair.recipient());
-                }
+        for (Pair pair : candidates) {
+            Activation sender = otherShards.apply(pair.sender());
+            if (sender != null && delaysItsShard(sender, pair.recipient(), asking.contains(pair))) {
+                found.add(pair);
             }
-        } while (found.size() > foundBefore);
+        }
+        do {
+            found.forEach(pair -> waiting.add(pair.recipient()));
+        } while (found.addAll(candidates.stream()
+                .filter(pair -> waiting.contains(pair.sender()))
+                .toList()));
+        found.addAll(found.stream()
+                .map(pair -> new Pair(pair.recipient(), pair.recipient()))
+                .toList());
         found.removeIf(pair -> {
-            Activation recipient = activations.get(pair.recipient());
+            Activation recipient = activations.get(pair.recipient().id());
             return recipient != null && recipient.hasBacklog();
         });
         return new SiblingWaits(found);
     }
 
-    public boolean covers(RequestDelivery delivery) {
-        return delivery.siblingId() != null && pairs.contains(Pair.of(delivery));
+    /** A chain needs a pending ask, or the waits of two shards could sustain each other. */
+    private static boolean delaysItsShard(Activation sender, EntityName recipient, boolean isAsking) {
+        return sender.shard().areSendersHolding()
+                && (recipient.equals(sender.awaited())
+                        || sender.needs(EntityFeature.Need.HAND_OFF_DELAY)
+                        || (isAsking && sender.shard().siblingWaits().isAwaited(sender.name())));
     }
 
-    boolean isAwaited(String entityId) {
-        return pairs.stream().anyMatch(pair -> pair.recipient().equals(entityId));
+    public boolean covers(RequestDelivery delivery) {
+        return delivery.sender() != null && pairs.contains(Pair.of(delivery));
+    }
+
+    boolean isAwaited(EntityName entity) {
+        return pairs.contains(new Pair(entity, entity));
     }
 }

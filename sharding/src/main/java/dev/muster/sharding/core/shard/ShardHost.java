@@ -19,6 +19,7 @@ import dev.muster.sharding.core.watch.Watchers;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.Admission;
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Collection;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.ActorRef;
@@ -96,11 +98,6 @@ public final class ShardHost {
     /** Lets commands for the wake-up schedule bypass the owner actor. Must be called before any entity is active. */
     public void sendWakeupCommandsTo(Consumer<Object> receiver) {
         shard.sendWakeupCommandsTo(receiver);
-    }
-
-    /** Makes the entities only queue their inputs until then. Must be called before any entity is active. */
-    public void runEntitiesAfter(CompletableFuture<?> start) {
-        shard.runEntitiesAfter(start);
     }
 
     /** Sets the action that {@link #stopAndAwait} runs first. */
@@ -224,14 +221,19 @@ public final class ShardHost {
     }
 
     /**
-     * Determines which entities wait for each other during a hand-off, and keeps the recipients from passivating. Only
-     * the owner actor may call this.
+     * Determines which of the shard's entities are awaited during a hand-off, and keeps them from passivating. Only the
+     * owner actor may call this.
      *
-     * @param asking the pairs that have a held ask; null if no more waits are to be honored
+     * @param asking the pairs that have a pending ask; null if no more waits are to be honored
+     * @param otherShards finds the activation of a sender that belongs to another shard
      */
-    public SiblingWaits updateSiblingWaits(@Nullable Set<SiblingWaits.Pair> asking) {
+    public SiblingWaits updateSiblingWaits(
+            @Nullable Set<SiblingWaits.Pair> asking, Function<EntityName, @Nullable Activation> otherShards) {
         shard.setSiblingWaits(
-                asking == null ? SiblingWaits.NONE : shard.siblingWaits().update(activations, asking));
+                asking == null
+                        ? SiblingWaits.NONE
+                        : shard.siblingWaits()
+                                .update(entities.typeContext().typeName(), activations, asking, otherShards));
         return shard.siblingWaits();
     }
 
@@ -318,9 +320,12 @@ public final class ShardHost {
     /**
      * Passivates all entities after they have handled their queued messages. The owner actor then receives
      * {@link AllPassivated}.
+     *
+     * @param first runs when the shard is already stopping, but no entity has been told yet
      */
-    public void passivateAll() {
+    public void passivateAll(Runnable first) {
         shard.markStopping(entities.platform().nanoTime());
+        first.run();
         entities.onShardStopping(activations.values());
         activations.values().forEach(activation -> activation.tell(Control.PASSIVATE));
         notifyOwnerIfEmpty();

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -318,6 +319,16 @@ public final class AskRegistry implements Extension {
         sweep();
         return CompletableFuture.allOf(
                 longRunning.stream().filter(ask -> !ask.isPoll()).toArray(CompletableFuture[]::new));
+    }
+
+    /** Returns the requests of the pending asks that entities have made, wherever they are. */
+    public synchronized List<RequestDelivery> pendingRequestsOfEntities() {
+        sweep();
+        return longRunning.stream()
+                .map(PendingAsk::delivery)
+                .filter(Objects::nonNull)
+                .filter(delivery -> delivery.sender() != null)
+                .toList();
     }
 
     public int remoteAskCount() {

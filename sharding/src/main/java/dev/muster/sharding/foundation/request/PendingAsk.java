@@ -202,6 +202,12 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         return timeout;
     }
 
+    /** Returns the request, or null if the ask has completed or is still being prepared. */
+    @Nullable
+    RequestDelivery delivery() {
+        return delivery;
+    }
+
     /** Stores the delivery for retries. Must be called before the request is sent. */
     public void setDelivery(RequestDelivery sentDelivery) {
         delivery = sentDelivery;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param payloadBytes the estimated memory of the request itself
  * @param context the sender's context
  * @param purpose what the sender has declared about an ask without a key
- * @param siblingId the id of the sender if it is another entity of the same shard; it is not sent to other nodes
+ * @param sender the entity that has sent the request, if any; it is not sent to other nodes
  */
 public record RequestDelivery(
         String entityType,
@@ -32,7 +32,7 @@ public record RequestDelivery(
         int payloadBytes,
         RequestContext context,
         Purpose purpose,
-        @Nullable String siblingId) {
+        @Nullable EntityName sender) {
     /** Why an ask is sent. */
     public enum Purpose {
         CALL,
@@ -108,35 +108,26 @@ public record RequestDelivery(
 
     public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
         return new RequestDelivery(
-                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, purpose, siblingId);
+                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, purpose, sender);
     }
 
     RequestDelivery withKey(DeliveryKey newKey) {
         return new RequestDelivery(
-                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, purpose, siblingId);
+                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, purpose, sender);
     }
 
     public RequestDelivery withPurpose(Purpose newPurpose) {
         return newPurpose == purpose
                 ? this
                 : new RequestDelivery(
-                        entityType,
-                        entityId,
-                        request,
-                        replyTo,
-                        key,
-                        trace,
-                        payloadBytes,
-                        context,
-                        newPurpose,
-                        siblingId);
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, newPurpose, sender);
     }
 
-    public RequestDelivery withSiblingId(@Nullable String senderId) {
-        return Objects.equals(senderId, siblingId)
+    public RequestDelivery withSender(@Nullable EntityName newSender) {
+        return Objects.equals(newSender, sender)
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, purpose, senderId);
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, purpose, newSender);
     }
 
     public boolean isQuery() {
@@ -147,16 +138,7 @@ public record RequestDelivery(
         return newContext.isEmpty() && context.isEmpty()
                 ? this
                 : new RequestDelivery(
-                        entityType,
-                        entityId,
-                        request,
-                        replyTo,
-                        key,
-                        trace,
-                        payloadBytes,
-                        newContext,
-                        purpose,
-                        siblingId);
+                        entityType, entityId, request, replyTo, key, trace, payloadBytes, newContext, purpose, sender);
     }
 
     /** Returns what the memory budget is charged while this request waits. */

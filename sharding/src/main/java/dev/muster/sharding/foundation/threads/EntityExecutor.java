@@ -23,6 +23,11 @@ public interface EntityExecutor {
     /** Returns the starter for the {@code pipeBlocking} and {@code callBlocking} calls of an entity type. */
     BlockingCallStarter blockingCalls(String typeName);
 
+    /** Returns the entity whose handler the current thread is running, if any. */
+    default @Nullable RunningEntity handlingEntity() {
+        return null;
+    }
+
     /**
      * Is called before the current thread waits for a reply from the given entity. Returns the error to throw if the
      * thread is running that same entity, and otherwise null.

@@ -89,6 +89,17 @@ public final class EntityThreads implements Extension, EntityExecutor {
         return blockingCalls.computeIfAbsent(typeName, name -> new BlockingCalls(name, limits.callThreads(), owner));
     }
 
+    @Override
+    public @Nullable RunningEntity handlingEntity() {
+        RunningEntity running = runningEntity();
+        return running == null || running.currentRequest() == null ? null : running;
+    }
+
+    private @Nullable RunningEntity runningEntity() {
+        ThreadProgress thread = ThreadProgress.current();
+        return thread == null || thread.pool != pool ? null : thread.entity();
+    }
+
     /**
      * Checks a thread that is about to wait for an entity's reply, and warns if it is running a handler.
      *
@@ -96,17 +107,14 @@ public final class EntityThreads implements Extension, EntityExecutor {
      */
     @Override
     public @Nullable IllegalStateException checkWaitForReply(String typeName, String entityId) {
-        ThreadProgress thread = ThreadProgress.current();
-        RunningEntity waiter = thread == null || thread.pool != pool ? null : thread.entity();
+        RunningEntity waiter = runningEntity();
         if (waiter == null) {
             return null;
         }
-        if (waiter.entityType().equals(typeName)) {
-            if (waiter.entityId().equals(entityId)) {
-                return selfWaitError(waiter.label());
-            }
-            waiter.onWaitFor(entityId);
+        if (waiter.entityType().equals(typeName) && waiter.entityId().equals(entityId)) {
+            return selfWaitError(waiter.label());
         }
+        waiter.onWaitFor(typeName, entityId);
         log.warnAboutAwait(waiter);
         return null;
     }

@@ -15,6 +15,6 @@ public interface RunningEntity {
     @Nullable
     Class<?> currentRequest();
 
-    /** Is called before the entity's thread blocks for the reply of another entity of the same type. */
-    default void onWaitFor(String otherId) {}
+    /** Is called before the entity's thread blocks for the reply of another entity. */
+    default void onWaitFor(String otherType, String otherId) {}
 }

@@ -104,7 +104,7 @@ public final class SimulatedShard {
         if (host != null && !isHandingOff) {
             isHandingOff = true;
             ShardHost stopping = host;
-            stopping.passivateAll();
+            stopping.passivateAll(() -> {});
             // Few simulated queues outlast the grace period, so about every other hand-off has none.
             boolean hasGracePeriod = Long.bitCount(node.scheduler().nanoTime()) % 2 == 0;
             handBackTimer = node.scheduler()
