@@ -165,7 +165,7 @@ final class ReleaseHost<E extends Entity<E>> {
     /** Passivates all entities, so that another release can host them. */
     void leave() {
         ShardHost left = host;
-        left.passivateAll();
+        left.passivateAll(() -> {});
         left.handBackQueues(request -> false);
         Awaitility.await().until(() -> left.activations().isEmpty());
         host = new ShardHost(entities, 1, owner);
