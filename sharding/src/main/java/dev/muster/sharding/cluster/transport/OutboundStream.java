@@ -176,9 +176,15 @@ public final class OutboundStream implements Runnable {
      * @return whether the request was refused
      */
     boolean refuseIfRepliesAreBackedUp(RequestDelivery ask) {
-        if (unsent.hasRoomForMoreReplies() || !ask.isFromCaller()) {
-            return false;
-        }
+        return !unsent.hasRoomForMoreReplies() && ask.isFromCaller() && refuse(ask);
+    }
+
+    /** Does the same for an ask that was accepted earlier, because the size of its reply was unknown then. */
+    boolean refuseIfRepliesFillBudget(RequestDelivery ask) {
+        return unsent.doRepliesFillBudget() && refuse(ask);
+    }
+
+    private boolean refuse(RequestDelivery ask) {
         transport.counters().overloads.increment();
         transport.budget().recordRefusal(MemoryUse.UNSENT_REPLIES);
         ask.replyTo()

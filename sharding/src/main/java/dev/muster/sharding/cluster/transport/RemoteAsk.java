@@ -76,6 +76,11 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
     }
 
     @Override
+    public boolean refuseIfRepliesFillBudget(RequestDelivery ask) {
+        return replyStream.refuseIfRepliesFillBudget(ask);
+    }
+
+    @Override
     public long timeoutMillis() {
         return timeouts.callerMillis();
     }

@@ -24,7 +24,7 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
 
     /** A reply without its value and text, and its queue node. */
     private static final int REPLY_BYTES = 128;
-    /** However small the budget is, replies are not dropped before a stream holds two of the maximum size. */
+    /** However small the budget is, it has room for two replies of the maximum size. */
     private static final long MIN_REPLY_LIMIT_BYTES = 32 << 20;
 
     private final MemoryBudget budget;
@@ -176,15 +176,23 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
         return held <= OutboundStream.WINDOW.bytes() || budget.hasRoom(MemoryUse.UNSENT_REPLIES, 0, held);
     }
 
-    /**
-     * Returns whether a reply must be dropped. Its request has been applied, so this is the last resort: one stream may
-     * hold as much as the whole budget, and all streams together twice as much.
-     */
+    /** Returns whether this stream is backed up, and the replies of all streams have taken the whole budget. */
+    boolean doRepliesFillBudget() {
+        return areRepliesAbove(replyLimitBytes());
+    }
+
+    /** Returns whether a reply must be dropped. Its request has been applied, so this is the last resort. */
     boolean mustDropReply() {
-        long held = replies.bytes.get();
-        return held > OutboundStream.WINDOW.bytes()
-                && held + budget.usedBytes(MemoryUse.UNSENT_REPLIES)
-                        > 2 * Math.max(MIN_REPLY_LIMIT_BYTES, budget.limitBytes());
+        return areRepliesAbove(replyLimitBytes() + replyLimitBytes() / 2);
+    }
+
+    private boolean areRepliesAbove(long totalBytes) {
+        return replies.bytes.get() > OutboundStream.WINDOW.bytes()
+                && budget.usedBytes(MemoryUse.UNSENT_REPLIES) > totalBytes;
+    }
+
+    private long replyLimitBytes() {
+        return Math.max(MIN_REPLY_LIMIT_BYTES, budget.limitBytes());
     }
 
     private boolean fitsBudget(int bytes, long heldBytes) {

@@ -157,10 +157,13 @@ public abstract class MeteredMailbox extends MailboxRunner {
                 + (waiting == null ? 0 : waiting.requestCount(true));
     }
 
-    /** Returns false, and fails the request, if it is an ask that is too late to be worth starting. */
+    /** Returns false, and fails the request, if it is an ask that is too late or has no room for its reply. */
     final boolean tryStart(RequestDelivery delivery) {
         LateAsks lateAsks = entities.lateAsks();
         ExpiringAsk ask = delivery.expiringAsk();
+        if (ask != null && ask.refuseIfRepliesFillBudget(delivery)) {
+            return false;
+        }
         if (!lateAsks.isOverloaded()) {
             if (ask != null) {
                 lateAsks.checkExpiry(ask);

@@ -321,13 +321,14 @@ public final class TypeCodec {
         return failure instanceof JsonProcessingException cached ? cached.getOriginalMessage() : failure.getMessage();
     }
 
-    /** Enforces the limits of the parser, because Jackson's writer limits only the nesting depth. */
+    /**
+     * Enforces the limits of the parser, because Jackson's writer limits only the nesting depth. Strings are skipped,
+     * since the size of the value bounds them, and reading one would take three times its size.
+     */
     private static void readAllTokens(byte[] bytes) throws IOException {
         try (JsonParser in = WireCodec.MAPPER.createParser(bytes)) {
             for (JsonToken token = in.nextToken(); token != null; token = in.nextToken()) {
-                if (token == JsonToken.VALUE_STRING) {
-                    in.getText();
-                } else if (token.isNumeric()) {
+                if (token.isNumeric()) {
                     in.getNumberValue();
                 }
             }

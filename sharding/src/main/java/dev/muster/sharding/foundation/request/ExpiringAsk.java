@@ -13,4 +13,9 @@ public interface ExpiringAsk extends ReplyTo {
 
     /** Returns whether the caller's timeout has passed. The result may be false for a few more milliseconds. */
     boolean hasExpired();
+
+    /** Fails an ask whose turn has come, and returns true, if the node could not keep its reply until it is sent. */
+    default boolean refuseIfRepliesFillBudget(RequestDelivery ask) {
+        return false;
+    }
 }
