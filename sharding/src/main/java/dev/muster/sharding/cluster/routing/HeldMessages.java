@@ -33,14 +33,14 @@ final class HeldMessages {
     private final Counts ofType;
     private long unsentBytes;
 
-    /** The held messages of all shards of an entity type. Those that were handed back have no limit. */
-    record Counts(int limit, AtomicInteger unsent, AtomicInteger handedBack) {
+    /** The held messages of all shards of an entity type. Only the unsent ones have a limit. */
+    record Counts(int limit, AtomicInteger unsent, AtomicInteger others) {
         Counts(int limit) {
             this(limit, new AtomicInteger(), new AtomicInteger());
         }
 
         int total() {
-            return unsent.get() + handedBack.get();
+            return unsent.get() + others.get();
         }
     }
 
@@ -58,7 +58,10 @@ final class HeldMessages {
             budget.recordRefusal(MemoryUse.UNSENT_REQUESTS);
             return false;
         }
-        if (ofType.unsent().getAndUpdate(count -> count < ofType.limit() ? count + 1 : count) >= ofType.limit()) {
+        if (isDelayed) {
+            ofType.others().incrementAndGet();
+        } else if (ofType.unsent().getAndUpdate(count -> count < ofType.limit() ? count + 1 : count)
+                >= ofType.limit()) {
             return false;
         }
         unsentBytes += bytes;
@@ -71,7 +74,13 @@ final class HeldMessages {
     void endDelayUnless(Predicate<RequestDelivery> isStillDelayed) {
         for (int left = delayed.size(); left > 0; left--) {
             RequestDelivery next = delayed.remove();
-            (isStillDelayed.test(next) ? delayed : unsent).add(next);
+            if (isStillDelayed.test(next)) {
+                delayed.add(next);
+            } else {
+                ofType.unsent().incrementAndGet();
+                ofType.others().decrementAndGet();
+                unsent.add(next);
+            }
         }
     }
 
@@ -80,7 +89,7 @@ final class HeldMessages {
      * queued, so that it takes no room from the requests to the shard's other entities.
      */
     void addHandedBack(RequestDelivery delivery) {
-        ofType.handedBack().incrementAndGet();
+        ofType.others().incrementAndGet();
         budget.charge(MemoryUse.QUEUED, delivery.estimatedBytes());
         handedBack.add(delivery);
     }
@@ -140,7 +149,7 @@ final class HeldMessages {
         for (int left = handedBack.size(); left > 0; left--) {
             RequestDelivery next = handedBack.remove();
             if (tryTake.test(next)) {
-                ofType.handedBack().decrementAndGet();
+                ofType.others().decrementAndGet();
                 budget.release(MemoryUse.QUEUED, next.estimatedBytes());
             } else {
                 handedBack.add(next);

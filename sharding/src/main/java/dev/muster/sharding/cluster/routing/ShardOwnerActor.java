@@ -70,7 +70,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private List<RequestDelivery> earlierAsks = List.of();
 
     private boolean servesSiblings = true;
-    private boolean servesOtherShards;
+    private boolean isQueueTimeOver;
     private boolean isPassivating;
     private boolean hasPassivatedAll;
     private boolean areNextOwnersWaiting;
@@ -269,7 +269,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     private void startHandBack() {
-        servesOtherShards = true; // A shard that stops promptly lets its next owner answer them.
+        isQueueTimeOver = true;
         serveSiblings();
         handBack = new QueueHandBack(router, ownership.epoch());
         handBackMembers.addAll(node.members());
@@ -285,6 +285,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .map(SiblingWaits.Pair::of)
                 .forEach(asking::add);
         boolean isServing = servesSiblings && host.isMoving();
+        // A shard that can stop lets its next owner answer the other shards.
+        boolean servesOtherShards =
+                isQueueTimeOver && host.activations().stream().anyMatch(activation -> activation.awaited() != null);
         SiblingWaits previous = siblingWaits;
         siblingWaits = host.updateSiblingWaits(
                 isServing ? asking : null, sender -> servesOtherShards ? router.findInOtherShard(sender) : null);

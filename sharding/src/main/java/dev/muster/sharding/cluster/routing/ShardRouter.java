@@ -690,7 +690,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             }
             if (!heldMessages.offer(delivery, mayOverdraw, isDelayed)) {
                 if (isDelayed) {
-                    return "the sender has just moved, and the limit of held messages is reached";
+                    return "the sender has just moved, and its held messages fill their share of the memory budget";
                 }
                 return region.hasNoHost()
                         ? region.describeNoHost() + "; the limit of held messages is reached"

@@ -71,7 +71,7 @@ public final class SideEffectCollector {
         hasStartedWrite = true;
     }
 
-    boolean isInUserCode(Object callingThread) {
+    public boolean isInUserCode(Object callingThread) {
         return runningThread == callingThread;
     }
 

@@ -653,6 +653,12 @@ public final class Activation extends EntityMailbox {
         return current == null ? null : current.behavior().sideEffects().currentRequest();
     }
 
+    @Override
+    public boolean isInUserCode() {
+        EntityInstance current = instance;
+        return current != null && current.behavior().sideEffects().isInUserCode(Thread.currentThread());
+    }
+
     /** Describes what the entity is doing, for the message of an ask timeout. Thread safe; the result may be stale. */
     public String describeProgress() {
         return switch (lifecycle().phase()) {
@@ -686,8 +692,7 @@ public final class Activation extends EntityMailbox {
     }
 
     /** Returns the entity that the running code has last waited for, if any. Thread safe. */
-    @Nullable
-    EntityName awaited() {
+    public @Nullable EntityName awaited() {
         return awaited;
     }
 

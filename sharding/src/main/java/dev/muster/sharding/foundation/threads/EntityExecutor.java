@@ -23,7 +23,7 @@ public interface EntityExecutor {
     /** Returns the starter for the {@code pipeBlocking} and {@code callBlocking} calls of an entity type. */
     BlockingCallStarter blockingCalls(String typeName);
 
-    /** Returns the entity whose handler the current thread is running, if any. */
+    /** Returns the entity whose own code the current thread is running, if any. */
     default @Nullable RunningEntity handlingEntity() {
         return null;
     }

@@ -92,7 +92,7 @@ public final class EntityThreads implements Extension, EntityExecutor {
     @Override
     public @Nullable RunningEntity handlingEntity() {
         RunningEntity running = runningEntity();
-        return running == null || running.currentRequest() == null ? null : running;
+        return running != null && running.isInUserCode() ? running : null;
     }
 
     private @Nullable RunningEntity runningEntity() {

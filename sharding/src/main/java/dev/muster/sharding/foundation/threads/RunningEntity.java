@@ -15,6 +15,11 @@ public interface RunningEntity {
     @Nullable
     Class<?> currentRequest();
 
+    /** Returns whether the calling thread is in the entity's own code, and not in the callback of one of its replies. */
+    default boolean isInUserCode() {
+        return false;
+    }
+
     /** Is called before the entity's thread blocks for the reply of another entity. */
     default void onWaitFor(String otherType, String otherId) {}
 }
