@@ -163,12 +163,17 @@ class PausedTellsTest {
         }
         long refusingAt = budget.usedBytes(MemoryUse.UNSENT_REPLIES);
         StreamItem reply = reply(1 << 20);
+        while (!unsent.doRepliesFillBudget()) {
+            enqueue(reply);
+        }
+        long refusingQueuedAt = budget.usedBytes(MemoryUse.UNSENT_REPLIES);
         while (!unsent.mustDropReply()) {
             enqueue(reply);
         }
 
         assertThat(refusingAt).isBetween(5L << 20, 7L << 20);
-        assertThat(budget.usedBytes(MemoryUse.UNSENT_REPLIES)).isBetween(32L << 20, 34L << 20);
+        assertThat(refusingQueuedAt).isBetween(32L << 20, 34L << 20);
+        assertThat(budget.usedBytes(MemoryUse.UNSENT_REPLIES)).isBetween(48L << 20, 50L << 20);
         send();
         assertThat(budget.usedBytes()).isZero();
     }
