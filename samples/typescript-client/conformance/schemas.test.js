@@ -57,9 +57,11 @@ const samples = [
 // Their schemas admit some strings that only the JDK can refuse.
 const checkedByJdk = new Set(["zoneId", "uri", "currency", "locale"]);
 
-/** The server also reads Base64 without padding, which the schema does not advertise. */
+/** The server also reads Base64 without padding and a record's own name, which the schema does not advertise. */
 function isUnusualSpelling(field, sample) {
-  return field === "bytes" && sample.length % 4 !== 0;
+  return (
+    (field === "bytes" && typeof sample === "string" && sample.length % 4 !== 0) || (field === "leaf" && sample === leaf)
+  );
 }
 
 for (const field of Object.keys(document.components.schemas.EchoValuesInput.properties)) {
@@ -74,7 +76,7 @@ for (const field of Object.keys(document.components.schemas.EchoValuesInput.prop
       assert.ok(isResponse(body), `${JSON.stringify(body)}: ${ajv.errorsText(isResponse.errors)}`);
       accepted += status === 200 && sample !== null ? 1 : 0;
       const isExcused =
-        typeof sample === "string" && (status === 200 ? isUnusualSpelling(field, sample) : checkedByJdk.has(field));
+        status === 200 ? isUnusualSpelling(field, sample) : typeof sample === "string" && checkedByJdk.has(field);
       if (isRequest(request) !== (status === 200) && !isExcused) {
         disagreements.push(`${status} for ${JSON.stringify(sample).slice(0, 80)}`);
       }
