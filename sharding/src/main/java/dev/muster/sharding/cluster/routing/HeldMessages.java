@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class HeldMessages {
     private final Queue<RequestDelivery> handedBack = new ArrayDeque<>(0);
     private final Queue<RequestDelivery> unsent = new ArrayDeque<>();
-    /** The requests of entities that have moved here, while their earlier ones are still on the way. */
+    /** The requests of entities that have moved here, which wait for their earlier ones. Not in {@link #size}. */
     private final Queue<RequestDelivery> delayed = new ArrayDeque<>(0);
 
     private final MemoryBudget budget;
@@ -33,7 +33,7 @@ final class HeldMessages {
     private final Counts ofType;
     private long unsentBytes;
 
-    /** The held messages of all shards of an entity type. Only the unsent ones have a limit. */
+    /** The held messages of all shards of an entity type. The limit excludes handed-back and delayed ones. */
     record Counts(int limit, AtomicInteger unsent, AtomicInteger others) {
         Counts(int limit) {
             this(limit, new AtomicInteger(), new AtomicInteger());
@@ -70,7 +70,7 @@ final class HeldMessages {
         return (isDelayed ? delayed : unsent).add(delivery);
     }
 
-    /** Makes delayed requests ready to be sent, except those that match. Until then, only {@link #tellCount} sees them. */
+    /** Moves the delayed requests that no longer have to wait to the end of the unsent ones. */
     void endDelayUnless(Predicate<RequestDelivery> isStillDelayed) {
         for (int left = delayed.size(); left > 0; left--) {
             RequestDelivery next = delayed.remove();
@@ -115,7 +115,7 @@ final class HeldMessages {
         });
     }
 
-    /** Returns the pairs of entities between which an ask is held. */
+    /** Returns the sender and recipient of each held ask from an entity. */
     Set<Pair> askingSiblings() {
         return unsent.stream().filter(HeldMessages::isSiblingAsk).map(Pair::of).collect(Collectors.toSet());
     }

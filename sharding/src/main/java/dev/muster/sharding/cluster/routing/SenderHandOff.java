@@ -44,16 +44,16 @@ final class SenderHandOff {
     /** The markers whose echo is awaited, by the number that each has in place of an ownership epoch. */
     private final Map<Long, CompletableFuture<Boolean>> echoes = new ConcurrentHashMap<>();
 
-    /** When each recent wait of this node ends at the latest. */
+    /** The timeout of each wait that a former owner has announced to this node. */
     private final Map<Wait, CompletableFuture<Boolean>> waits = new ConcurrentHashMap<>();
 
     /** The wait of a shard for the requests from one of its ownership epochs on another node. */
     record Wait(ShardRouter source, NodeId formerOwner, long epoch) {}
 
     /**
-     * A shard that has stopped on this node.
+     * A shard that has stopped on this node, and whose last requests may not have arrived yet.
      *
-     * @param earlierWaits those that may still hold its requests here, because it had only just arrived
+     * @param earlierWaits the waits from the shard's move to this node, which may still delay some of its requests
      */
     private record Departure(ShardRouter source, long epoch, Set<NodeId> nextOwners, Set<Wait> earlierWaits) {
         @Nullable

@@ -66,7 +66,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     private final Set<NodeId> handBackMembers = new HashSet<>();
     private SiblingWaits siblingWaits = SiblingWaits.NONE;
-    /** The asks of siblings that were pending when the shard began to stop. Later ones are held by the router. */
+    /** The asks from this node's entities that were queued or deferred here when the shard began to stop. */
     private List<RequestDelivery> earlierAsks = List.of();
 
     private boolean servesSiblings = true;
@@ -276,7 +276,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
     }
 
-    /** Delivers the held asks that keep their senders, and thus a shard, from stopping. */
+    /** Delivers the held asks of entities that cannot stop without a reply, so that their shards can move. */
     private void serveSiblings() {
         Set<SiblingWaits.Pair> held = router.askingSiblings();
         Set<SiblingWaits.Pair> asking = new HashSet<>(held);
@@ -285,7 +285,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .map(SiblingWaits.Pair::of)
                 .forEach(asking::add);
         boolean isServing = servesSiblings && host.isMoving();
-        // A shard that can stop lets its next owner answer the other shards.
+        // Unless an await keeps this shard here anyway, its next owner answers the asks from other shards.
         boolean servesOtherShards =
                 isQueueTimeOver && host.activations().stream().anyMatch(activation -> activation.awaited() != null);
         SiblingWaits previous = siblingWaits;

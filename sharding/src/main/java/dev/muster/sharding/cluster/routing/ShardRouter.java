@@ -81,7 +81,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     @GuardedBy("this")
     private long heldSinceNanos;
 
-    /** The host whose owner actor has been told of a held ask from an entity, and has not looked yet. */
+    /** The host whose owner actor has an unhandled {@code SIBLING_ASK} signal, so that no second one is sent. */
     @GuardedBy("this")
     private @Nullable ShardHost notifiedHost;
 
@@ -162,12 +162,12 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         return ofType == null ? null : ofType.router(entity.id());
     }
 
-    /** Holds the requests from the entities of a shard, which has yet to start on this node. */
+    /** Starts holding this node's requests from the entities of the wait's source shard, which may move here. */
     synchronized void beginWait(SenderHandOff.Wait wait) {
         waits = Stream.concat(waits.stream(), Stream.of(wait)).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** A sender that still sees the wait takes the lock, so it cannot overtake the requests that are released. */
+    /** Releases those requests. The wait is removed last, so that a concurrent sender cannot overtake them. */
     synchronized void endWait(SenderHandOff.Wait wait) {
         if (!waits.contains(wait)) {
             return;
@@ -514,7 +514,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         return serving == null ? stoppingHost : serving;
     }
 
-    /** Returns the pairs of entities between which an ask is held. The next such ask is reported again. */
+    /** Returns the sender and recipient of each held ask from an entity, and rearms the {@code SIBLING_ASK} signal. */
     synchronized Set<SiblingWaits.Pair> askingSiblings() {
         notifiedHost = null;
         return heldMessages.askingSiblings();

@@ -179,7 +179,7 @@ public final class OutboundStream implements Runnable {
         return !unsent.hasRoomForMoreReplies() && ask.isFromCaller() && refuse(ask);
     }
 
-    /** Does the same for an ask that was accepted earlier, because the size of its reply was unknown then. */
+    /** Fails a queued ask whose turn has come, and returns true, if unsent replies fill the memory budget. */
     boolean refuseIfRepliesFillBudget(RequestDelivery ask) {
         return unsent.doRepliesFillBudget() && refuse(ask);
     }

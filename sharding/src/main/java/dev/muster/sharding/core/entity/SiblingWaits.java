@@ -75,7 +75,10 @@ public record SiblingWaits(Set<Pair> pairs) {
         return new SiblingWaits(found);
     }
 
-    /** A chain needs a pending ask, or the waits of two shards could sustain each other. */
+    /**
+     * Returns whether a sender in another shard keeps that shard from moving. Being awaited counts only with a pending
+     * ask, or the waits of two shards could keep each other alive.
+     */
     private static boolean delaysItsShard(Activation sender, EntityName recipient, boolean isAsking) {
         return sender.shard().areSendersHolding()
                 && (recipient.equals(sender.awaited())
