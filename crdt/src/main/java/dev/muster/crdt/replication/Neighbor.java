@@ -26,6 +26,12 @@ final class Neighbor {
     /** The earliest time for the next context queries. */
     long nextQueryNanos;
 
+    /** The shards that have been queried since their last reply; see {@link ContextQueries}. */
+    final BitSet unansweredShards = new BitSet(0);
+
+    /** The last round in which those shards were queried one by one. */
+    long singleQueryRound = ContextReports.NO_ROUND;
+
     /** When the next summary is due. */
     long nextSummaryNanos;
 

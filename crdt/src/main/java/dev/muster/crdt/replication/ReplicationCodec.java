@@ -10,7 +10,7 @@ import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The wire format of {@link Envelope}: version, sender, receiver, message kind and body. Equal envelopes have equal
@@ -27,6 +27,9 @@ final class ReplicationCodec {
 
     /** The minimum encoded size of one shard's delta. */
     private static final int MIN_SHARD_DELTA_BYTES = 5;
+
+    /** The minimum encoded size of one reply in a batch. */
+    private static final int MIN_REPLY_BYTES = 4;
 
     /** The previous release adds a depth and this many numbers to a mismatch: a path and the digests of its trie. */
     private static final int MISMATCH_PADDING_LONGS = 17;
@@ -46,6 +49,7 @@ final class ReplicationCodec {
     private static final int DIGEST_QUERY = 14;
     private static final int DIGEST_REPLY = 15;
     private static final int CANCEL_FETCH = 16;
+    private static final int BATCH_REPLY = 17;
 
     private ReplicationCodec() {}
 
@@ -129,6 +133,21 @@ final class ReplicationCodec {
             if (reply.isJoining()) {
                 writer.writeVarint(1); // The previous release ignores trailing bytes.
             }
+        } else if (message instanceof ReplicationMessage.BatchQuery query) {
+            int first = query.shards().get(0);
+            writeMessage(
+                    writer,
+                    senderUid,
+                    new ReplicationMessage.ContextQuery(ContextQueries.queryId(query.round(), first), first));
+            writer.writeVarint(query.shards().size() - 1L); // These are trailing bytes to the previous release.
+            query.shards().stream().skip(1).forEach(writer::writeVarint);
+        } else if (message instanceof ReplicationMessage.BatchReply batch) {
+            writer.writeVarint(BATCH_REPLY).writeVarint(batch.replies().size());
+            for (ReplicationMessage.ContextReply reply : batch.replies()) {
+                writer.writeVarint(reply.queryId());
+                DeltaFormat.write(writer, senderUid, reply.context());
+                writer.writeVarint(reply.isJoining() ? 1 : 0);
+            }
         } else if (message instanceof ReplicationMessage.RightsRequest rightsRequest) {
             writer.writeVarint(RIGHTS_REQUEST).writeString(rightsRequest.name()).writeVarint(rightsRequest.amount());
         } else if (message instanceof ReplicationMessage.PersistRequest persistRequest) {
@@ -153,7 +172,7 @@ final class ReplicationCodec {
                         reader.readFixed64(),
                         reader.readVarintAtMost(1) == 1);
             case SHARD_HASHES ->
-                new ReplicationMessage.ShardHashes(reader.readVarint(), readLongs(reader::readFixed64, Key.SHARDS));
+                new ReplicationMessage.ShardHashes(reader.readVarint(), readList(reader::readFixed64, Key.SHARDS));
             case FETCH_MISSING -> readFetchMissing(reader, senderUid);
             case CANCEL_FETCH -> new ReplicationMessage.CancelFetch(readShard(reader));
             case DIGEST_QUERY ->
@@ -168,16 +187,15 @@ final class ReplicationCodec {
             case DIGEST_MISMATCH -> readDigestMismatch(reader);
             case CHECK_DOTS ->
                 new ReplicationMessage.CheckDots(readShard(reader), DeltaFormat.readContext(reader, senderUid));
-            case CONTEXT_QUERY -> new ReplicationMessage.ContextQuery(reader.readVarint(), readShard(reader));
-            case CONTEXT_REPLY ->
-                new ReplicationMessage.ContextReply(
-                        reader.readVarint(),
-                        DeltaFormat.readContext(reader, senderUid),
-                        reader.remaining() > 0 && reader.readVarintAtMost(1) == 1);
+            case CONTEXT_QUERY -> readContextQuery(reader);
+            case CONTEXT_REPLY -> readContextReply(reader, senderUid);
+            case BATCH_REPLY ->
+                new ReplicationMessage.BatchReply(readList(
+                        () -> readContextReply(reader, senderUid), reader.readCount(Key.SHARDS, MIN_REPLY_BYTES)));
             case RIGHTS_REQUEST ->
                 new ReplicationMessage.RightsRequest(reader.readString(CrdtStore.MAX_KEY_BYTES), reader.readVarint());
             case PERSIST_REQUEST ->
-                new ReplicationMessage.PersistRequest(reader.readVarint(), readLongs(reader::readVarint, Key.SHARDS));
+                new ReplicationMessage.PersistRequest(reader.readVarint(), readList(reader::readVarint, Key.SHARDS));
             case PERSIST_ACK -> new ReplicationMessage.PersistAck(reader.readVarint());
             default -> throw new MalformedFrameException("Unknown message kind " + kind);
         };
@@ -186,11 +204,29 @@ final class ReplicationCodec {
     private static ReplicationMessage readDeltas(FrameReader reader, long senderUid) {
         long number = reader.readVarint();
         int count = reader.readCount(Key.SHARDS, MIN_SHARD_DELTA_BYTES);
-        List<ReplicationMessage.ShardDelta> parts = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            parts.add(new ReplicationMessage.ShardDelta(readShard(reader), DeltaFormat.read(reader, senderUid)));
+        return new ReplicationMessage.Deltas(
+                number,
+                readList(
+                        () -> new ReplicationMessage.ShardDelta(readShard(reader), DeltaFormat.read(reader, senderUid)),
+                        count));
+    }
+
+    private static ReplicationMessage readContextQuery(FrameReader reader) {
+        long queryId = reader.readVarint();
+        int first = readShard(reader);
+        if (reader.remaining() == 0) {
+            return new ReplicationMessage.ContextQuery(queryId, first);
         }
-        return new ReplicationMessage.Deltas(number, parts);
+        List<Integer> shards = new ArrayList<>(List.of(first));
+        shards.addAll(readList(() -> readShard(reader), reader.readCount(Key.SHARDS - 1, 1)));
+        return new ReplicationMessage.BatchQuery(ContextQueries.roundOf(queryId), shards);
+    }
+
+    private static ReplicationMessage.ContextReply readContextReply(FrameReader reader, long senderUid) {
+        return new ReplicationMessage.ContextReply(
+                reader.readVarint(),
+                DeltaFormat.readContext(reader, senderUid),
+                reader.remaining() > 0 && reader.readVarintAtMost(1) == 1);
     }
 
     private static ReplicationMessage readFetchMissing(FrameReader reader, long senderUid) {
@@ -204,7 +240,7 @@ final class ReplicationCodec {
     private static ReplicationMessage readDigestMismatch(FrameReader reader) {
         int shard = readShard(reader);
         reader.readVarint();
-        readLongs(reader::readFixed64, MISMATCH_PADDING_LONGS);
+        readList(reader::readFixed64, MISMATCH_PADDING_LONGS);
         return new ReplicationMessage.DigestMismatch(shard);
     }
 
@@ -212,11 +248,11 @@ final class ReplicationCodec {
         return (int) reader.readVarintAtMost(Key.SHARDS - 1);
     }
 
-    private static List<Long> readLongs(LongSupplier next, int count) {
-        List<Long> longs = new ArrayList<>(count);
+    private static <T> List<T> readList(Supplier<T> next, int count) {
+        List<T> items = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            longs.add(next.getAsLong());
+            items.add(next.get());
         }
-        return longs;
+        return items;
     }
 }

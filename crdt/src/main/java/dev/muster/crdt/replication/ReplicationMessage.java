@@ -14,7 +14,7 @@ import java.util.List;
  * <ol>
  *   <li>The initiator sends a {@link Summary}. If it matches the responder's state, the exchange ends.
  *   <li>Otherwise the responder sends its {@link ShardHashes}.
- *   <li>The initiator sends a {@link ContextQuery} for each shard that differs.
+ *   <li>The initiator sends a {@link BatchQuery} for the shards that differ.
  *   <li>If the reply has dots that do not arrive by themselves, the initiator sends {@link FetchMissing} with its own
  *       context, and the responder sends deltas for the dots that it lacks.
  *   <li>Now and then, the initiator also sends a {@link DigestQuery}. If the reply shows a stale write, it sends
@@ -150,6 +150,30 @@ public sealed interface ReplicationMessage {
      * @param isJoining whether the sender may still lack data; see {@link JoinTracker}
      */
     record ContextReply(long queryId, CausalContext context, boolean isJoining) implements ReplicationMessage {}
+
+    /**
+     * Requests the receiver's causal contexts for several shards. A member of the previous release reads it as a
+     * {@link ContextQuery} for the first one.
+     *
+     * @param round determines the IDs of the replies; see {@link ContextQueries}
+     */
+    record BatchQuery(long round, List<Integer> shards) implements ReplicationMessage {
+        public BatchQuery {
+            shards = List.copyOf(shards);
+            if (shards.isEmpty() || shards.size() > Key.SHARDS) {
+                throw new IllegalArgumentException(
+                        "shards must have 1 to " + Key.SHARDS + " entries, had " + shards.size());
+            }
+            shards.forEach(ReplicationMessage::requireValidShard);
+        }
+    }
+
+    /** Some or all of the replies to a {@link BatchQuery}. */
+    record BatchReply(List<ContextReply> replies) implements ReplicationMessage {
+        public BatchReply {
+            replies = List.copyOf(replies);
+        }
+    }
 
     /**
      * Asks the receiver to transfer rights to a bounded counter.

@@ -46,6 +46,7 @@ public final class Replicator {
     private final ReplicationLimits limits;
     private final JoinTracker join;
     private final MemberAgreement agreement;
+    private final ContextQueries queries;
     private final ShardFetches fetches;
     private final DigestChecks digests;
     private final ReplacementCollector replacements;
@@ -95,6 +96,7 @@ public final class Replicator {
         this.handOvers = new HandOverMerger(self.uid(), keyspace, agreement, garbageCollector);
         this.expiry = new KeyExpiry(self.uid(), keyspace);
         this.rights = new BoundedCounterRights(self.uid(), keyspace, garbageCollector, retransmitNanos);
+        this.queries = new ContextQueries(keyspace, join, limits, retransmitNanos);
         this.fetches = new ShardFetches(keyspace, neighbors, limits, retransmitNanos);
         this.digests = new DigestChecks(keyspace, agreement, limits, retransmitNanos);
         this.antiEntropy = new CrdtAntiEntropy(keyspace, agreement, fetches, digests, settings, random);
@@ -200,7 +202,7 @@ public final class Replicator {
         durableWriter.exchangePersistMessages(nowNanos, outgoing);
         finishedTransfers.addAll(transfers.tick(nowNanos, peers, neighbors.keySet()));
         slowWaits.tick(nowNanos, this::reportWaits);
-        ContextQueries.sendDueQueries(nowNanos, retransmitNanos, neighbors.values(), outgoing);
+        queries.tick(nowNanos, neighbors.values(), outgoing);
         return outgoing;
     }
 
@@ -429,13 +431,14 @@ public final class Replicator {
         } else if (message instanceof ReplicationMessage.RightsRequest rightsRequest) {
             rights.onRightsRequest(from, rightsRequest);
         } else if (message instanceof ReplicationMessage.ContextQuery query) {
-            // If it has to be cut, it still covers all writes of this node, which have no gaps.
-            CausalContext context = keyspace.shard(query.shard()).context().tail(limits.contextRuns());
-            outgoing.add(new AddressedMessage(
-                    from, new ReplicationMessage.ContextReply(query.queryId(), context, !join.hasJoined())));
+            queries.onQuery(neighbor, query, outgoing);
+        } else if (message instanceof ReplicationMessage.BatchQuery query) {
+            queries.onBatchQuery(neighbor, query, outgoing);
+        } else if (message instanceof ReplicationMessage.BatchReply batch) {
+            queries.onBatchReply(nowNanos, neighbor, batch);
         } else if (message instanceof ReplicationMessage.ContextReply reply) {
             quorumRequests.onContextReply(nowNanos, neighbor, reply, outgoing);
-            ContextQueries.onContextReply(nowNanos, neighbor, reply, join);
+            queries.onReply(nowNanos, neighbor, reply, outgoing);
             durableWriter.onContextReply(from, reply);
         } else if (message instanceof ReplicationMessage.PersistRequest persistRequest) {
             durableWriter.onPersistRequest(from, persistRequest);

@@ -1,9 +1,13 @@
 package dev.muster.crdt.replication;
 
+import static dev.muster.crdt.replication.DurableSchedule.element;
+import static dev.muster.crdt.replication.SimulatedCluster.MILLI;
+import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.muster.build.Seeds;
+import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Shard;
@@ -12,6 +16,8 @@ import dev.muster.crdt.replication.ReplicationMessage.Deltas;
 import dev.muster.crdt.replication.ReplicationMessage.ShardDelta;
 import dev.muster.crdt.replication.ReplicationMessage.Summary;
 import dev.muster.crdt.replication.SimulatedCluster.Node;
+import dev.muster.faults.Delay;
+import dev.muster.faults.LinkFaults;
 import dev.muster.membership.NodeId;
 import java.lang.reflect.Field;
 import java.util.HashMap;
@@ -79,6 +85,39 @@ class ConvergenceUnderLoadTest {
                 .isTrue();
     }
 
+    /** In a schedule, the sweep after a departure or an overflow usually removes a stale write first. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void only_the_digests_remove_a_stale_write_from_a_shard_that_is_never_quiet(boolean comparesDigests) {
+        SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 2);
+        cluster.receiving = (at, message) ->
+                message instanceof ReplicationMessage.DigestQuery && !comparesDigests ? IGNORED : message;
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(20 * MILLI, 30 * MILLI)));
+        Node writer = cluster.node(0);
+        Node stale = cluster.node(1);
+        int shard = SteadyLoad.SET.shard();
+        SteadyLoad.add(writer, SteadyLoad.SET, element(0));
+        cluster.runFor(5 * SECOND);
+        SteadyLoad.remove(writer, SteadyLoad.SET, element(0));
+        CausalContext removed = writer.store.shard(shard).context();
+        stale.store.join(
+                shard,
+                new Delta(
+                        List.of(),
+                        List.of(),
+                        removed.subtract(stale.store.shard(shard).context())));
+        writer.store.dropReplacements(shard, removed);
+        Rule.neighborsOf(writer).get(stale.id).queue.markSeen(shard, removed);
+
+        for (int step = 1; step <= 1500; step++) {
+            SteadyLoad.add(cluster.node(step % 2), SteadyLoad.SET, element(step));
+            cluster.runFor(10 * MILLI);
+        }
+
+        assertThat(stale.store.shard(shard).key(SteadyLoad.SET).contains(element(0)))
+                .isEqualTo(!comparesDigests);
+    }
+
     @SuppressWarnings("ImmutableEnumChecker") // the functions are stateless
     enum Rule {
         ANY_DELTA_EXTENDS_A_FETCH(
@@ -133,7 +172,7 @@ class ConvergenceUnderLoadTest {
                         : message),
 
         DIGESTS_ARE_COMPARED_ONLY_IF_THE_CONTEXTS_ARE_EQUAL(
-                "stale write removed must complete",
+                "departed sessions removed must complete",
                 schedule -> schedule.receiving = (at, message) -> message
                                         instanceof ReplicationMessage.DigestQuery query
                                 && !query.context()
@@ -143,9 +182,10 @@ class ConvergenceUnderLoadTest {
 
         A_NODE_THAT_HAS_STARTED_ASKS_NO_PEER_FOR_ITS_CONTEXT(
                 "must complete",
-                schedule -> schedule.cluster.sending = (from, message) ->
-                        message instanceof ReplicationMessage.ContextQuery query
-                                        && query.queryId() >= ContextQueries.MIN_QUERY_ID
+                schedule ->
+                        schedule.cluster.sending = (from, message) -> (message instanceof ReplicationMessage.BatchQuery
+                                                || (message instanceof ReplicationMessage.ContextQuery query
+                                                        && query.queryId() >= ContextQueries.MIN_QUERY_ID))
                                         && from.store
                                                         .shard(SteadyLoad.ROOM.shard())
                                                         .context()

@@ -54,6 +54,10 @@ class ReplicationCodecTest {
                 new ReplicationMessage.CheckDots(3, dots),
                 new ReplicationMessage.ContextQuery(7, 3),
                 new ReplicationMessage.ContextReply(7, dots, true),
+                new ReplicationMessage.BatchQuery(7, List.of(3, 4, 255)),
+                new ReplicationMessage.BatchReply(List.of(
+                        new ReplicationMessage.ContextReply(-7, dots, false),
+                        new ReplicationMessage.ContextReply(-8, CausalContext.EMPTY, true))),
                 new ReplicationMessage.CancelFetch(3),
                 new ReplicationMessage.PersistRequest(7, Collections.nCopies(Key.SHARDS, 300L)),
                 new ReplicationMessage.PersistAck(7),
@@ -119,6 +123,15 @@ class ReplicationCodecTest {
         for (ReplicationMessage.ShardDelta shardDelta : deltas.parts()) {
             assertThat(log.shown(SHARD.join(shardDelta.delta()).shard())).hasSize(8);
         }
+    }
+
+    @Test
+    void a_batch_query_begins_with_the_query_that_the_previous_release_answers() {
+        byte[] batch = ReplicationCodec.encode(new Envelope(A, B, new ReplicationMessage.BatchQuery(7, List.of(3, 4))));
+
+        assertThat(batch)
+                .startsWith(ReplicationCodec.encode(
+                        new Envelope(A, B, new ReplicationMessage.ContextQuery(ContextQueries.queryId(7, 3), 3))));
     }
 
     @Test

@@ -13,6 +13,8 @@ import dev.muster.crdt.Level;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.CounterSlot;
 import dev.muster.crdt.replication.DataTransfers.Goal;
+import dev.muster.crdt.replication.ReplicationMessage.BatchQuery;
+import dev.muster.crdt.replication.ReplicationMessage.ContextQuery;
 import dev.muster.crdt.replication.SimulatedCluster.Node;
 import dev.muster.faults.Bandwidth;
 import dev.muster.faults.Delay;
@@ -65,6 +67,43 @@ class TransferTest {
     private boolean succeeds(Node node) {
         WaitOutcome outcome = cluster.end(node);
         return outcome.reached() >= outcome.needed();
+    }
+
+    /** Returns the number of queries for contexts that a tenth node sends while it joins over links with this delay. */
+    private int countQueriesOfJoin(Duration delay) {
+        IntStream.range(0, 9).forEach(cluster::start);
+        SteadyLoad.add(cluster.node(0), SET, element(1));
+        cluster.runFor(5 * SECOND);
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(delay.toNanos(), delay.toNanos() + MILLI)));
+        Node joiner = join(9, Duration.ofSeconds(20));
+        List<ReplicationMessage> queries = new ArrayList<>();
+        cluster.sending = (from, message) -> {
+            if (from == joiner && (message instanceof BatchQuery || message instanceof ContextQuery)) {
+                queries.add(message);
+            }
+            return message;
+        };
+
+        assertThat(succeeds(joiner)).isTrue();
+        assertThat(set(joiner, SET).size()).isOne();
+        return queries.size();
+    }
+
+    @Test
+    void a_join_sends_slow_members_few_queries() {
+        assertThat(countQueriesOfJoin(Duration.ofSeconds(1))).isLessThan(9 * 20);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 1000})
+    void a_join_asks_members_of_the_previous_release_for_each_shard_once(int delayMillis) {
+        cluster.receiving = (at, message) -> message instanceof BatchQuery batch
+                ? new ContextQuery(
+                        ContextQueries.queryId(batch.round(), batch.shards().get(0)),
+                        batch.shards().get(0))
+                : message;
+
+        assertThat(countQueriesOfJoin(Duration.ofMillis(delayMillis))).isLessThan(9 * (Key.SHARDS + 30));
     }
 
     @ParameterizedTest
