@@ -14,6 +14,8 @@ import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.Status;
 import dev.muster.membership.swim.SwimOutput;
 import java.util.Collections;
+import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -47,7 +49,11 @@ final class ClusterViewBuilder {
         this.dataCenter = dataCenter;
     }
 
-    void apply(ClusterDomainEvent event) {
+    /**
+     * Returns whether the event may change a decision. Most do not: Pekko reports each step of its gossip, and a new
+     * leader once for every role.
+     */
+    boolean apply(ClusterDomainEvent event) {
         if (event instanceof MemberEvent change && change.member().dataCenter().equals(dataCenter)) {
             Voter voter = toVoter(change.member());
             if (change instanceof MemberRemoved) {
@@ -59,10 +65,27 @@ final class ClusterViewBuilder {
                     membersBehindProxy.add(voter.node());
                 }
             }
+            return true;
         }
-        ClusterInternals.unreachable(event, ClusterViewBuilder::toAccusation)
-                .ifPresent(all -> accusations = new TreeSet<>(all));
-        ClusterInternals.seenBy(event).ifPresent(addresses -> seen = findMembersAt(addresses));
+        return ClusterInternals.unreachable(event, ClusterViewBuilder::toAccusation)
+                .map(this::setAccusations)
+                .or(() -> ClusterInternals.seenBy(event).map(this::setSeen))
+                .orElse(false);
+    }
+
+    private boolean setAccusations(List<Accusation> reported) {
+        SortedSet<Accusation> previous = accusations;
+        accusations = new TreeSet<>(reported);
+        return !accusations.equals(previous);
+    }
+
+    /** Whether a member has seen the gossip matters only while it is accused; see {@link Picture#isHeard}. */
+    private boolean setSeen(Set<Address> addresses) {
+        SortedSet<NodeId> previous = seen;
+        seen = findMembersAt(addresses);
+        return accusations.stream()
+                .map(Accusation::accused)
+                .anyMatch(node -> seen.contains(node) != previous.contains(node));
     }
 
     void apply(SwimOutput output) {

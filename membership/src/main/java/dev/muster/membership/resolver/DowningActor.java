@@ -204,14 +204,13 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     /**
      * Ignores events once this node is shutting down, because Pekko then reports every member as removed even though
-     * the others are still running.
+     * the others are still running. Also skips those that change nothing, because lease renewals wait behind them.
      */
     private Behavior<Command> onClusterEvent(ClusterDomainEvent event) {
         isShuttingDown = isShuttingDown || event instanceof ClusterShuttingDown$;
-        if (isShuttingDown) {
+        if (isShuttingDown || !viewBuilder.apply(event)) {
             return this;
         }
-        viewBuilder.apply(event);
         Picture picture = viewBuilder.build();
         perform(downing.onViewChanged(nowNanos(), picture));
         exitWatcher.onMembersChanged(

@@ -9,11 +9,17 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberPreparingForShutdown;
 import org.apache.pekko.cluster.ClusterEvent.MemberReadyForShutdown;
+import org.apache.pekko.cluster.ClusterEvent.MemberUp;
+import org.apache.pekko.cluster.ClusterEvent.ReachabilityChanged;
+import org.apache.pekko.cluster.ClusterEvent.RoleLeaderChanged;
+import org.apache.pekko.cluster.ClusterEvent.SeenChanged;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.Reachability;
 import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.util.Version;
 import org.junit.jupiter.api.Test;
+import scala.Option;
 import scala.collection.immutable.Set$;
 
 class ClusterViewBuilderTest {
@@ -32,6 +38,31 @@ class ClusterViewBuilderTest {
             assertThat(MembershipView.toMember(event.member(), true).status())
                     .isEqualTo(dev.muster.membership.Member.Status.UP);
         }
+    }
+
+    @Test
+    void only_events_that_can_change_a_decision_are_reported_and_the_others_are_remembered() {
+        ClusterViewBuilder viewBuilder = new ClusterViewBuilder("default");
+        Member member = member(MemberStatus.up());
+        UniqueAddress observer = new UniqueAddress(new Address("pekko", "red", NODE.host(), 7_002), 2L);
+        Reachability accusation = Reachability.empty().unreachable(observer, member.uniqueAddress());
+        SeenChanged seenByMember =
+                new SeenChanged(false, Set$.MODULE$.<Address>empty().$plus(member.address()));
+
+        assertThat(viewBuilder.apply(new MemberUp(member))).isTrue();
+        assertThat(viewBuilder.apply(new RoleLeaderChanged("web", Option.apply(member.address()))))
+                .isFalse();
+        assertThat(viewBuilder.apply(seenByMember)).isFalse();
+        assertThat(viewBuilder.apply(new ReachabilityChanged(accusation))).isTrue();
+        assertThat(viewBuilder.build().isHeard(NODE)).isTrue();
+
+        assertThat(viewBuilder.apply(new ReachabilityChanged(accusation))).isFalse();
+        assertThat(viewBuilder.apply(seenByMember)).isFalse();
+        assertThat(viewBuilder.apply(new SeenChanged(false, Set$.MODULE$.empty())))
+                .isTrue();
+        assertThat(viewBuilder.build().isHeard(NODE)).isFalse();
+        assertThat(viewBuilder.apply(new ReachabilityChanged(Reachability.empty())))
+                .isTrue();
     }
 
     private static Member member(MemberStatus status) {
