@@ -1,5 +1,6 @@
 package dev.muster.membership.connection;
 
+import dev.muster.membership.connection.ConnectionProgress.Action;
 import dev.muster.membership.connection.PeerConnections.Connection;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.pekko.Artery;
@@ -136,9 +137,7 @@ public final class ConnectionMonitor implements Extension {
                         peer.lastControlConnection = control;
                         peer.control.progress.onConnecting(peer.control.sent.get());
                     }
-                    boolean hasAnswered = peer.hasAnswered.getAndSet(false);
-                    check(peer, peer.control, link, hasAnswered);
-                    check(peer, peer.messages, link, hasAnswered);
+                    checkBoth(peer, link);
                 }
             } catch (RuntimeException failure) { // It would cancel the timer.
                 if (!transport.isShutdown()) {
@@ -148,24 +147,35 @@ public final class ConnectionMonitor implements Extension {
         }
     }
 
-    private void check(PeerConnections peer, Connection connection, Artery.Link link, boolean hasAnswered) {
+    private void checkBoth(PeerConnections peer, Artery.Link link) {
+        boolean hasAnswered = peer.hasAnswered.getAndSet(false);
+        Action control = check(peer, peer.control, link, hasAnswered);
+        Action messages = check(peer, peer.messages, link, hasAnswered);
+        boolean isOnBoth = control == Action.REQUEST_ON_BOTH || messages == Action.REQUEST_ON_BOTH;
+        boolean isOnControl = isOnBoth || control == Action.REQUEST;
+        boolean isOnMessages = isOnBoth || messages == Action.REQUEST;
+        if ((isOnControl || isOnMessages) && peer.mayRequest()) {
+            if (isOnControl) {
+                send(peer, peer.control, REQUEST);
+            }
+            if (isOnMessages) {
+                send(peer, peer.messages, REQUEST);
+            }
+        }
+    }
+
+    /** Advances a connection by one tick, and replaces it if that is due. The caller sends the requests. */
+    private Action check(PeerConnections peer, Connection connection, Artery.Link link, boolean hasAnswered) {
         int acknowledged = connection.acknowledged.get(); // Read first, so that it is not ahead of the number sent.
         int sent = connection.sent.get();
         boolean areNodesReady = hasAnswered && !connection.isSerializing;
-        switch (connection.progress.tick(sent, acknowledged, connection.maxBytes.getAndSet(0), areNodesReady)) {
-            case NONE -> {}
-            case REQUEST -> send(peer, connection, REQUEST);
-            case REQUEST_ON_BOTH -> {
-                send(peer, peer.control, REQUEST);
-                send(peer, peer.messages, REQUEST);
-            }
-            case REPLACE -> {
-                connection.generation.incrementAndGet();
-                link.abort(connection.isControl);
-                replacements.increment();
-                connection.isReportPending = true;
-                connection.sentWhenReplaced = sent;
-            }
+        Action action = connection.progress.tick(sent, acknowledged, connection.maxBytes.getAndSet(0), areNodesReady);
+        if (action == Action.REPLACE) {
+            connection.generation.incrementAndGet();
+            link.abort(connection.isControl);
+            replacements.increment();
+            connection.isReportPending = true;
+            connection.sentWhenReplaced = sent;
         }
         // A peer that is never heard from again has failed, which the failure detector reports.
         if (connection.isReportPending && (hasAnswered || acknowledged - connection.sentWhenReplaced >= 0)) {
@@ -176,5 +186,6 @@ public final class ConnectionMonitor implements Extension {
                     connection.isControl ? "control" : "message",
                     peer.peer.address());
         }
+        return action;
     }
 }
