@@ -3,6 +3,7 @@ package dev.muster.runtime.config;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigList;
 import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
@@ -47,6 +48,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Builds the Pekko configuration of a node's actor system from the node's settings. */
 public final class NodeConfig {
@@ -60,6 +63,7 @@ public final class NodeConfig {
     private static final String PROFILE_ORIGIN = "muster.profile";
     private static final String ARTERY = "pekko.remote.artery.advanced.";
     private static final String ROLES = "pekko.cluster.roles";
+    private static final Pattern LIST_ELEMENT = Pattern.compile("(pekko(?:\\.[\\w-]+)+)\\.\\d+");
 
     public static final String DURABLE_KEYS = "muster.durable-keys";
     public static final String EXPIRING_KEYS = "muster.expiring-keys";
@@ -199,6 +203,25 @@ public final class NodeConfig {
     public static Config withJournal(Config config, Hello.JournalIdentity journalIdentity) {
         return withRoles(config, List.of(RelayedWitness.ROLE))
                 .withValue(JoinCheck.JOURNAL_KEY, ConfigValueFactory.fromAnyRef(journalIdentity.id()));
+    }
+
+    /**
+     * Writes each list that a system property sets by index, such as {@code -Dpekko.key.0=value}, in that form. Such a
+     * property turns Pekko's default into an object, and Pekko then rejects the list that Muster has added to.
+     */
+    public static Config withIndexedLists(Config config, Config systemProperties) {
+        Config result = config;
+        for (Map.Entry<String, ConfigValue> property : systemProperties.entrySet()) {
+            Matcher element = LIST_ELEMENT.matcher(property.getKey());
+            if (element.matches()
+                    && result.hasPath(element.group(1))
+                    && result.getValue(element.group(1)) instanceof ConfigList list) {
+                Map<String, ConfigValue> byIndex = new LinkedHashMap<>();
+                list.forEach(value -> byIndex.put(Integer.toString(byIndex.size()), value));
+                result = result.withValue(element.group(1), ConfigValueFactory.fromMap(byIndex));
+            }
+        }
+        return result;
     }
 
     // Settings that the application cannot override. Pekko sends a joining node the value of every key that it

@@ -1,5 +1,7 @@
 package dev.muster.runtime.startup;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.LevelNotReached;
@@ -24,6 +26,7 @@ import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.api.ApiFeature;
+import dev.muster.runtime.config.NodeConfig;
 import dev.muster.runtime.consumer.Consumers;
 import dev.muster.runtime.coordination.CoordinationFeature;
 import dev.muster.runtime.durable.JournalDurableLog;
@@ -255,8 +258,9 @@ public final class NodeStartup {
         NodeSettings settings = plan.settings();
 
         ResourceStack afterLeaving = resources.add(new ResourceStack());
+        Config config = NodeConfig.withIndexedLists(plan.config(), ConfigFactory.systemProperties());
         ActorSystem<?> system =
-                ActorSystem.create(Behaviors.empty(), "muster", plan.store().toSystemSetup(plan.config()));
+                ActorSystem.create(Behaviors.empty(), "muster", plan.store().toSystemSetup(config));
         resources.add(() -> NodeShutdown.leaveAndTerminate(system, NodeShutdown.CLOSE_TIMEOUT));
         ServedStore store = plan.serveStore(system);
         lostWrites.watch(system, store.whenWritesLost());

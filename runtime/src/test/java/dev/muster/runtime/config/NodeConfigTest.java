@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.connection.ConnectionStamps;
 import dev.muster.membership.pekko.ClusterPace;
 import dev.muster.runtime.ClusterTimings;
 import dev.muster.runtime.NodeSettings;
@@ -233,6 +234,20 @@ class NodeConfigTest {
         assertThatThrownBy(() -> new ClusterTimings(brief, second, second, second))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("acceptablePause must be longer than heartbeatInterval, was PT1S <= PT1S");
+    }
+
+    @Test
+    void lists_that_system_properties_set_by_index_pass_the_validation_of_pekko() {
+        String instruments = "pekko.remote.artery.advanced.instruments";
+        String text = instruments + ".0 = shop.Tracing, pekko.cluster.roles.1 = other";
+        Config properties = ConfigFactory.parseString(text);
+        Config built = configOf("", text);
+
+        Config config = NodeConfig.withIndexedLists(built, properties);
+
+        config.checkValid(properties.withFallback(ConfigFactory.defaultReference()), "pekko");
+        assertThat(config.getStringList(instruments)).containsExactly("shop.Tracing", ConnectionStamps.class.getName());
+        assertThat(config.getStringList("pekko.cluster.roles")).isEqualTo(built.getStringList("pekko.cluster.roles"));
     }
 
     private static Config configOf(String builder, String file) {
