@@ -44,8 +44,10 @@ class MoveBystandersTest {
     private final List<Sharding> nodes = new ArrayList<>();
     private final Map<String, Function<Device, Effect<Integer>>> scripts = new ConcurrentHashMap<>();
     private final Map<String, Function<Gateway, Integer>> gatewayScripts = new ConcurrentHashMap<>();
+    private final Map<String, Function<Meter, Effect<Integer>>> meterScripts = new ConcurrentHashMap<>();
     private final Map<String, Queue<Integer>> notes = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> stopping = new CompletableFuture<>();
+    private final CompletableFuture<Void> gatewaysStopping = new CompletableFuture<>();
     private final CompletableFuture<Void> running = new CompletableFuture<>();
     private int shards = 1;
 
@@ -79,6 +81,15 @@ class MoveBystandersTest {
             return entity(Gateway.class, name);
         }
 
+        EntityRef<Meter> meter(String name) {
+            return entity(Meter.class, test.prefix + name);
+        }
+
+        Effect<Integer> replyAfter(CompletionStage<Integer> stage) {
+            pipe(stage, value -> new Run("done"), failure -> new Run("done"));
+            return replyLater(callers);
+        }
+
         Effect<Integer> awaitApproval() {
             return state() > 0 ? ok() : replyLater(callers);
         }
@@ -87,8 +98,45 @@ class MoveBystandersTest {
             return save(1).thenRun(state -> callers.replyAll(node)).thenReply(state -> node);
         }
 
+        Effect<Integer> finish() {
+            callers.replyAll(node);
+            return ok();
+        }
+
         Effect<Integer> ok() {
             return reply(node);
+        }
+    }
+
+    static final class Meter extends DurableEntity<Meter, Integer> {
+        record Run(String script) implements Request<Meter, Integer> {}
+
+        record Done() implements Request<Meter, Void> {}
+
+        private final MoveBystandersTest test;
+        private final Waiting<Integer> callers = new Waiting<>();
+
+        Meter(MoveBystandersTest test) {
+            super(0);
+            this.test = test;
+            on(
+                    Run.class,
+                    run -> test.meterScripts
+                            .getOrDefault(run.script(), meter -> reply(0))
+                            .apply(this));
+            on(Done.class, done -> {
+                callers.replyAll(0);
+                return done();
+            });
+        }
+
+        EntityRef<Device> device(String name) {
+            return entity(Device.class, test.prefix + name);
+        }
+
+        Effect<Integer> replyAfter(CompletionStage<Integer> stage) {
+            pipe(stage, value -> new Done(), failure -> new Done());
+            return replyLater(callers);
         }
     }
 
@@ -112,6 +160,11 @@ class MoveBystandersTest {
                         .add(note.number());
                 return done();
             });
+        }
+
+        @Override
+        protected void onPassivate() {
+            test.gatewaysStopping.complete(null);
         }
 
         EntityRef<Device> device(String name) {
@@ -212,26 +265,6 @@ class MoveBystandersTest {
         assertThat(noteCount()).isEqualTo(150_000);
     }
 
-    /** A device has told a gateway earlier. Another gateway is in a slow handler, so the devices move first. */
-    private CompletableFuture<?> moveDevicesBeforeGateways(long handlerMillis) {
-        scripts.put("report", device -> {
-            device.gateway("log").tell(new Gateway.Do("nothing"));
-            return device.ok();
-        });
-        gatewayScripts.put("slow", gateway -> {
-            blockUntilStopping();
-            sleep(handlerMillis);
-            return 0;
-        });
-        start();
-        device("lamp").await(run("report"));
-        gateway("berlin").tell(new Gateway.Do("slow"));
-        running.join();
-        CompletableFuture<?> stopped = stopFirstNode();
-        stopping.join();
-        return stopped;
-    }
-
     @Test
     void a_parked_ask_from_another_moving_shard_does_not_pin_its_recipient() {
         assertThat(awaitApprovalDuringMove()).isEqualTo("waiter: replied, bystander: replied");
@@ -284,8 +317,240 @@ class MoveBystandersTest {
         return waiter;
     }
 
+    @Test
+    void a_reply_callback_on_its_own_executor_may_await_another_entity() {
+        scripts.put("first", device -> {
+            blockUntilStopping();
+            return device.ok();
+        });
+        start();
+        EntityRef<Device> second = nodes.get(0).entity(Device.class, prefix + "second");
+        CompletionStage<Integer> first =
+                nodes.get(0).entity(Device.class, prefix + "first").ask(run("first"), MINUTE);
+        Function<Integer, Integer> next = reply -> second.await(run("nothing"));
+        CompletableFuture<String> caller = outcomeOf(first.thenApplyAsync(next));
+        running.join();
+        CompletableFuture<?> unused = stopFirstNode();
+        stopping.join();
+
+        String bystander = askBystander();
+
+        assertThat("caller: " + caller.join() + ", bystander: " + bystander)
+                .isEqualTo("caller: replied, bystander: replied");
+    }
+
+    /** Each pipe makes an external call, which ends during the move, and then asks an idle entity of the other type. */
+    @Test
+    void once_pipes_between_two_moving_types_run_once() {
+        AtomicInteger calls = new AtomicInteger();
+        scripts.put("pay", device -> {
+            EntityRef<Meter> meter = device.meter("idle");
+            calls.incrementAndGet();
+            return device.replyAfter(afterStopping(200).thenCompose(paid -> meter.ask(new Meter.Run("nothing"))));
+        });
+        meterScripts.put("pay", meter -> {
+            EntityRef<Device> device = meter.device("idle");
+            calls.incrementAndGet();
+            return meter.replyAfter(afterStopping(200).thenCompose(paid -> device.ask(run("nothing"))));
+        });
+        start();
+        List<CompletableFuture<String>> outcomes = new ArrayList<>();
+        outcomes.add(outcomeOf(device("payer").once("a").ask(run("pay"))));
+        outcomes.add(outcomeOf(meter("payer").once("b").ask(new Meter.Run("pay"))));
+        patiently().until(() -> calls.get() == outcomes.size());
+
+        CompletableFuture<?> unused = stopFirstNode();
+
+        assertThat(outcomes.stream().map(CompletableFuture::join)).containsExactly("replied", "replied");
+        assertThat(calls).hasValue(2);
+    }
+
+    @Test
+    void an_awaited_entity_finishes_its_pipe_when_another_await_in_its_shard_ends() {
+
+        AtomicInteger calls = new AtomicInteger();
+        CompletableFuture<Void> isDoorRunning = new CompletableFuture<>();
+        scripts.put("call", device -> {
+            calls.incrementAndGet();
+            return device.replyAfter(afterStopping(600));
+        });
+        scripts.put("lookup", device -> {
+            isDoorRunning.complete(null);
+            afterStopping(200).join();
+            return device.reply(device.gateway("paris").await(new Gateway.Do("nothing")));
+        });
+        gatewayScripts.put("switch", gateway -> {
+            blockUntilStopping();
+            sleep(200);
+            return gateway.device("lamp").await(run("call"));
+        });
+        start();
+        CompletableFuture<String> waiter = outcomeOf(gateway("berlin").ask(new Gateway.Do("switch"), MINUTE));
+        device("door").tell(run("lookup"));
+        CompletableFuture.allOf(running, isDoorRunning).join();
+
+        CompletableFuture<?> unused = stopFirstNode();
+
+        assertThat(waiter.join()).isEqualTo("replied");
+        assertThat(calls).hasValue(1);
+    }
+
+    @Test
+    void crossed_waits_end_if_one_joins_a_derived_stage() {
+
+        CompletableFuture<Void> isDoorRunning = new CompletableFuture<>();
+        gatewayScripts.put("switch", gateway -> {
+            blockUntilStopping();
+            sleep(200);
+            return gateway.device("lamp").await(run("nothing"));
+        });
+        scripts.put("lookup", device -> {
+            isDoorRunning.complete(null);
+            afterStopping(200).join();
+            CompletionStage<Integer> ask =
+                    nodes.get(device.node).entity(Gateway.class, "paris").ask(new Gateway.Do("nothing"));
+            return device.reply(
+                    ask.thenApply(value -> value + 1).toCompletableFuture().join());
+        });
+        start();
+        CompletableFuture<String> first = outcomeOf(gateway("berlin").ask(new Gateway.Do("switch"), MINUTE));
+        CompletableFuture<String> second = outcomeOf(device("door").ask(run("lookup"), MINUTE));
+        CompletableFuture.allOf(running, isDoorRunning).join();
+
+        CompletableFuture<?> unused = stopFirstNode();
+
+        assertThat(List.of(first.join(), second.join())).containsExactly("replied", "replied");
+    }
+
+    @Test
+    void a_slow_handler_in_the_recipients_shard_does_not_stall_the_waiters_shard() {
+        CompletableFuture<Void> isDoorRunning = new CompletableFuture<>();
+        gatewayScripts.put("switch", gateway -> {
+            blockUntilStopping();
+            return gateway.device("lamp").await(run("nothing"));
+        });
+        scripts.put("slow", device -> {
+            isDoorRunning.complete(null);
+            afterStopping(6000).join();
+            return device.ok();
+        });
+        start();
+        CompletableFuture<String> waiter = outcomeOf(gateway("berlin").ask(new Gateway.Do("switch"), MINUTE));
+        device("door").tell(run("slow"));
+        CompletableFuture.allOf(running, isDoorRunning).join();
+
+        CompletableFuture<?> unused = stopFirstNode();
+        afterStopping(100).join();
+        String bystander = outcomeOf(gateway("paris").ask(new Gateway.Do("nothing"), Duration.ofSeconds(4)))
+                .join();
+
+        assertThat("waiter: " + waiter.join() + ", bystander: " + bystander)
+                .isEqualTo("waiter: replied, bystander: replied");
+    }
+
+    @Test
+    void a_moved_entity_that_keeps_fanning_out_loses_no_tell() {
+        assertThat(fanOutWithoutPause(1500)).isZero();
+    }
+
+    /** Returns how many tells were lost. After the first burst, the device sends about 20,000 tells a second. */
+    private int fanOutWithoutPause(int burst) {
+        scripts.put("broadcast", device -> {
+            IntStream.range(0, 100).forEach(id -> device.gateway("g" + id).tell(new Gateway.Note(0)));
+            return device.ok();
+        });
+        CompletableFuture<?> stopped = moveDevicesBeforeGateways(4000);
+
+        IntStream.range(0, burst).forEach(times -> device("lamp").tell(run("broadcast")));
+        int sent = burst;
+        for (; !stopped.isDone() && noteCount() == 0; sent++) {
+            device("lamp").ask(run("broadcast"), MINUTE).toCompletableFuture().join();
+            sleep(5);
+        }
+
+        stopped.join();
+        IntStream.range(0, 100).forEach(id -> gateway("g" + id).await(new Gateway.Do("nothing")));
+        return sent * 100 - noteCount();
+    }
+
+    @Test
+    void an_entity_that_moves_twice_loses_no_tell_while_its_recipient_stops_slowly() {
+        assertThat(moveTwice(8000)).containsExactly(0, 1, 2);
+    }
+
+    /** The device tells a gateway from each of three nodes. The second node stops while the first is still stopping. */
+    private Queue<Integer> moveTwice(long handlerMillis) {
+        AtomicInteger next = new AtomicInteger();
+        scripts.put("note", device -> {
+            device.gateway("log").tell(new Gateway.Note(next.getAndIncrement()));
+            return device.ok();
+        });
+        gatewayScripts.put("slow", gateway -> {
+            blockUntilStopping();
+            sleep(handlerMillis);
+            return 0;
+        });
+        start();
+        join(2);
+        assertThat(device("lamp").await(run("note"))).isZero();
+        gateway("berlin").tell(new Gateway.Do("slow"));
+        running.join();
+        CompletableFuture<?> first = stopFirstNode();
+        stopping.join();
+        int owner = device("lamp").await(run("note"));
+        Sharding survivor = nodes.get(3 - owner);
+
+        CompletableFuture<?> second = CoordinatedShutdown.get(kits.get(owner).system())
+                .runAll(CoordinatedShutdown.unknownReason())
+                .toCompletableFuture();
+        EntityRef<Device> lamp = survivor.entity(Device.class, prefix + "lamp");
+        patiently().until(() -> lamp.await(run("nothing")) != owner);
+        lamp.await(run("note"));
+
+        CompletableFuture.allOf(first, second).join();
+        scripts.put("flush", device -> device.reply(device.gateway("log").await(new Gateway.Do("nothing"))));
+        lamp.ask(run("flush"), MINUTE).toCompletableFuture().join();
+        return notes.get("log");
+    }
+
+    private CompletableFuture<Integer> afterStopping(long millis) {
+        return stopping.thenCompose(
+                unused -> new CompletableFuture<Integer>().completeOnTimeout(0, millis, MILLISECONDS));
+    }
+
     private String askBystander() {
-        return outcomeOf(device("bystander").ask(run("nothing"))).join();
+        return outcomeOf(device("bystander").ask(run("nothing"), Duration.ofSeconds(4)))
+                .join();
+    }
+
+    private EntityRef<Meter> meter(String name) {
+        return nodes.get(nodes.size() - 1).entity(Meter.class, prefix + name);
+    }
+
+    /** A device has told a gateway earlier. Another gateway is in a slow handler, so the devices move first. */
+    private CompletableFuture<?> moveDevicesBeforeGateways(long handlerMillis) {
+        scripts.put("report", device -> {
+            device.gateway("log").tell(new Gateway.Do("nothing"));
+            return device.ok();
+        });
+        gatewayScripts.put("slow", gateway -> {
+            blockUntilStopping();
+            sleep(handlerMillis);
+            return 0;
+        });
+        start();
+        device("lamp").await(run("report"));
+        // If the gateways were still serving when the devices stop, the next owner would have nothing to wait for.
+        scripts.put("hold", device -> {
+            gatewaysStopping.orTimeout(60, SECONDS).join();
+            return device.ok();
+        });
+        device("door").tell(run("hold"));
+        gateway("berlin").tell(new Gateway.Do("slow"));
+        running.join();
+        CompletableFuture<?> stopped = stopFirstNode();
+        stopping.join();
+        return stopped;
     }
 
     private int noteCount() {
@@ -328,8 +593,13 @@ class MoveBystandersTest {
     }
 
     private void start() {
+        scripts.put("done", Device::finish);
         for (int node = 0; node < 2; node++) {
             join(node);
+            meter("idle")
+                    .ask(new Meter.Run("nothing"), MINUTE)
+                    .toCompletableFuture()
+                    .join();
             device("sentinel").ask(run("nothing"), MINUTE).toCompletableFuture().join();
             gateway("berlin")
                     .ask(new Gateway.Do("nothing"), MINUTE)
@@ -340,12 +610,20 @@ class MoveBystandersTest {
 
     private void join(int node) {
         ActorTestKit kit = TestNode.create(
-                snapshots, Map.of("pekko.cluster.sharding.rebalance-interval", "1h", "test-states.shared", true));
+                snapshots,
+                Map.of(
+                        "pekko.cluster.sharding.rebalance-interval",
+                        "1h",
+                        "test-states.shared",
+                        true,
+                        "pekko.coordinated-shutdown.phases.cluster-leave.timeout",
+                        "11s"));
         kits.add(kit);
         nodes.add(Sharding.start(
                 kit.system(),
                 List.of(
                         new EntityType<>(Device.class, () -> new Device(this, node), EntitySettings.defaults()),
+                        new EntityType<>(Meter.class, () -> new Meter(this), EntitySettings.defaults()),
                         new EntityType<>(Gateway.class, () -> new Gateway(this), EntitySettings.defaults())),
                 ShardingSettings.defaults().withShards(shards)));
         Cluster cluster = Cluster.get(kit.system());

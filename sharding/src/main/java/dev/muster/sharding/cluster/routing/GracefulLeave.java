@@ -34,8 +34,11 @@ final class GracefulLeave {
     /** Bounds the wait, because an entity may reply much later or never. */
     private static final Duration PENDING_ASKS_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Less than the timeout of the shutdown phase. */
+    /** The wait for acknowledgments. Held requests extend it, up to the timeout of the shutdown phase. */
     private static final Duration UNSENT_REQUESTS_TIMEOUT = Duration.ofSeconds(4);
+
+    /** The time for the last held request to arrive, and for the task to end before its phase does. */
+    private static final Duration MARGIN = Duration.ofSeconds(1);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final Logger LOG = OneLineLogger.of(GracefulLeave.class);
@@ -128,14 +131,24 @@ final class GracefulLeave {
         CompletableFuture<Done> sent = new CompletableFuture<>();
         CompletableFuture<?> answers =
                 hasTakenBack ? node.asks().whenCurrentAsksComplete() : CompletableFuture.completedFuture(Done.done());
-        completeWhenSent(sent, answers, System.nanoTime() + UNSENT_REQUESTS_TIMEOUT.toNanos());
+        long nowNanos = System.nanoTime();
+        long phaseNanos = CoordinatedShutdown.get(node.system())
+                .timeout(CoordinatedShutdown.PhaseClusterLeave())
+                .toNanos();
+        completeWhenSent(
+                sent, answers, nowNanos + UNSENT_REQUESTS_TIMEOUT.toNanos(), nowNanos + phaseNanos - MARGIN.toNanos());
         return sent;
     }
 
-    private void completeWhenSent(CompletableFuture<Done> sent, CompletableFuture<?> answers, long deadlineNanos) {
-        if ((answers.isDone() && !hasDeliverableRequests()) || System.nanoTime() - deadlineNanos >= 0) {
-            List<NodeId> unconfirmed = findUnconfirmedReceivers();
-            if (!unconfirmed.isEmpty() && System.nanoTime() - deadlineNanos >= 0) {
+    private void completeWhenSent(
+            CompletableFuture<Done> sent, CompletableFuture<?> answers, long deadlineNanos, long limitNanos) {
+        long nowNanos = System.nanoTime();
+        boolean isHolding = isHoldingRequests();
+        long leftNanos =
+                Math.min(limitNanos - nowNanos, Math.max(deadlineNanos - nowNanos, isHolding ? MARGIN.toNanos() : 0));
+        List<NodeId> unconfirmed = findUnconfirmedReceivers();
+        if ((answers.isDone() && !isHolding && unconfirmed.isEmpty()) || leftNanos <= 0) {
+            if (!unconfirmed.isEmpty()) {
                 LOG.warn(
                         "This node stops although {} have not acknowledged all its messages, which may be lost. Check the network to these nodes",
                         unconfirmed);
@@ -146,14 +159,13 @@ final class GracefulLeave {
             node.asks()
                     .schedule(
                             POLL_INTERVAL.toNanos(),
-                            () -> completeWhenSent(sent, answers, deadlineNanos),
+                            () -> completeWhenSent(sent, answers, nowNanos + leftNanos, limitNanos),
                             () -> sent.complete(Done.done()));
         }
     }
 
-    private boolean hasDeliverableRequests() {
+    private boolean isHoldingRequests() {
         return node.senderHandOff().isAwaited()
-                || !findUnconfirmedReceivers().isEmpty()
                 || (isHandingOff
                         && node.lease().isValid()
                         && node.regions().stream()

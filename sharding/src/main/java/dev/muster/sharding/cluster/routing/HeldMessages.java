@@ -32,6 +32,8 @@ final class HeldMessages {
     private final IdempotentCalls calls;
     private final Counts ofType;
     private long unsentBytes;
+    /** How many of the unsent requests were delayed before. They remain exempt from the limit. */
+    private int formerlyDelayed;
 
     /** The held messages of all shards of an entity type. The limit excludes handed-back and delayed ones. */
     record Counts(int limit, AtomicInteger unsent, AtomicInteger others) {
@@ -77,8 +79,7 @@ final class HeldMessages {
             if (isStillDelayed.test(next)) {
                 delayed.add(next);
             } else {
-                ofType.unsent().incrementAndGet();
-                ofType.others().decrementAndGet();
+                formerlyDelayed++;
                 unsent.add(next);
             }
         }
@@ -161,7 +162,12 @@ final class HeldMessages {
         for (int left = unsent.size(); left > 0; left--) {
             RequestDelivery next = unsent.remove();
             if (tryTake.test(next)) {
-                ofType.unsent().decrementAndGet();
+                if (formerlyDelayed > 0) {
+                    formerlyDelayed--;
+                    ofType.others().decrementAndGet();
+                } else {
+                    ofType.unsent().decrementAndGet();
+                }
                 unsentBytes -= next.estimatedBytes();
                 budget.release(MemoryUse.UNSENT_REQUESTS, next.estimatedBytes());
             } else {

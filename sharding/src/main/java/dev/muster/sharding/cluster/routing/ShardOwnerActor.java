@@ -42,6 +42,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private static final Duration TICK = Duration.ofMillis(5);
     private static final Duration SIBLING_POLL_INTERVAL = Duration.ofMillis(20);
 
+    /** How long after the hand-back an entity that is not stuck takes to stop. */
+    private static final Duration PROMPT_STOP = Duration.ofMillis(200);
+
     /** Ends well before Pekko stops the shards of a leaving node by force, which would drop the requests that stayed. */
     private static final Duration MAX_SIBLING_WAIT = Duration.ofSeconds(5);
 
@@ -70,7 +73,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private List<RequestDelivery> earlierAsks = List.of();
 
     private boolean servesSiblings = true;
-    private boolean isQueueTimeOver;
+    private long handBackNanos;
+    private long servesOtherShardsUntilNanos = System.nanoTime();
     private boolean isPassivating;
     private boolean hasPassivatedAll;
     private boolean areNextOwnersWaiting;
@@ -269,10 +273,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     private void startHandBack() {
-        isQueueTimeOver = true;
-        serveSiblings();
+        handBackNanos = System.nanoTime();
         handBack = new QueueHandBack(router, ownership.epoch());
         handBackMembers.addAll(node.members());
+        serveSiblings();
         host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
     }
 
@@ -285,9 +289,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .map(SiblingWaits.Pair::of)
                 .forEach(asking::add);
         boolean isServing = servesSiblings && host.isMoving();
-        // Unless an await keeps this shard here anyway, its next owner answers the asks from other shards.
-        boolean servesOtherShards =
-                isQueueTimeOver && host.activations().stream().anyMatch(activation -> activation.awaited() != null);
+        boolean servesOtherShards = servesOtherShards();
         SiblingWaits previous = siblingWaits;
         siblingWaits = host.updateSiblingWaits(
                 isServing ? asking : null, sender -> servesOtherShards ? router.findInOtherShard(sender) : null);
@@ -302,6 +304,18 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                             .collect(Collectors.toSet()));
             getTimers().startSingleTimer(Signal.SIBLING_ASK, Signal.SIBLING_ASK, SIBLING_POLL_INTERVAL);
         }
+    }
+
+    /** Unless this shard's own work keeps it here anyway, its next owner answers the asks from other shards. */
+    private boolean servesOtherShards() {
+        long nowNanos = System.nanoTime();
+        boolean isOverdue = nowNanos - handBackNanos >= PROMPT_STOP.toNanos();
+        if (handBack != null
+                && host.activations().stream().anyMatch(entity -> siblingWaits.delaysStop(entity, isOverdue))) {
+            servesOtherShardsUntilNanos =
+                    nowNanos + ShardHost.QUEUE_GRACE_PERIOD.toNanos(); // Time for the last replies.
+        }
+        return servesOtherShardsUntilNanos - nowNanos > 0;
     }
 
     private void onAllPassivated() {

@@ -692,7 +692,8 @@ public final class Activation extends EntityMailbox {
     }
 
     /** Returns the entity that the running code has last waited for, if any. Thread safe. */
-    public @Nullable EntityName awaited() {
+    @Nullable
+    EntityName awaited() {
         return awaited;
     }
 

@@ -86,6 +86,17 @@ public record SiblingWaits(Set<Pair> pairs) {
                         || (isAsking && sender.shard().siblingWaits().isAwaited(sender.name())));
     }
 
+    /**
+     * Returns whether an entity keeps its shard from stopping, other than by being awaited.
+     *
+     * @param isOverdue whether it has had time to stop
+     */
+    public boolean delaysStop(Activation entity, boolean isOverdue) {
+        return entity.awaited() != null
+                || entity.needs(EntityFeature.Need.HAND_OFF_DELAY)
+                || (isOverdue && !isAwaited(entity.name()));
+    }
+
     public boolean covers(RequestDelivery delivery) {
         return delivery.sender() != null && pairs.contains(Pair.of(delivery));
     }
