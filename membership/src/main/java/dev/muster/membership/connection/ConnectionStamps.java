@@ -126,7 +126,9 @@ public final class ConnectionStamps extends RemoteInstrument {
         PeerConnections.raise(connection.received, buffer.getInt());
         peer.control.onAcknowledged(buffer.getInt());
         peer.messages.onAcknowledged(buffer.getInt());
-        peer.onHeard();
+        if (!peer.sendsStamps) {
+            peer.sendsStamps = true;
+        }
         if ((flags & ANSWER_FLAG) != 0) {
             peer.hasAnswered.set(true);
         } else if ((flags & REQUEST_FLAG) != 0) {

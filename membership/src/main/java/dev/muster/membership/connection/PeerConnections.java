@@ -8,11 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The message numbers of the connections between this node and one peer process. Thread safe. */
 final class PeerConnections {
-    /** The first request goes on the stalled connection, and the second on both. */
-    private static final int IMMEDIATE_REQUESTS = 2;
-
-    private static final int TICKS_PER_FURTHER_REQUEST = 4;
-
     final UniqueAddress peer;
     final Connection control;
     final Connection messages;
@@ -21,13 +16,9 @@ final class PeerConnections {
     volatile boolean sendsStamps;
     /** Whether the peer has answered a request since the monitor's last tick. */
     final AtomicBoolean hasAnswered = new AtomicBoolean();
-
     /** The control connection at the monitor's last tick. Confined to that tick. */
     @Nullable
     Object lastControlConnection;
-
-    /** How often {@link #mayRequest} has been called since the peer's last message. */
-    private final AtomicInteger unheardRequests = new AtomicInteger();
 
     /** The two connections of one kind: that to the peer, and that from it. */
     static final class Connection {
@@ -69,25 +60,6 @@ final class PeerConnections {
         this.control = new Connection(true, lease);
         this.messages = new Connection(false, lease);
         this.peer = peer;
-    }
-
-    /** Notes a message from the peer. This runs for every message, so it writes only if something changes. */
-    void onHeard() {
-        if (!sendsStamps) {
-            sendsStamps = true;
-        }
-        if (unheardRequests.get() != 0) {
-            unheardRequests.set(0);
-        }
-    }
-
-    /**
-     * Returns whether to send the requests that are due in this tick. A silent peer gets few, because they add to its
-     * backlog if it is overloaded, and each costs an attempt to connect if it is dead.
-     */
-    boolean mayRequest() {
-        int count = unheardRequests.incrementAndGet();
-        return count <= IMMEDIATE_REQUESTS || count % TICKS_PER_FURTHER_REQUEST == 0;
     }
 
     Connection connection(boolean isControl) {

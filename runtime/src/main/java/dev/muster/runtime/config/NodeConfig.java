@@ -63,7 +63,7 @@ public final class NodeConfig {
     private static final String PROFILE_ORIGIN = "muster.profile";
     private static final String ARTERY = "pekko.remote.artery.advanced.";
     private static final String ROLES = "pekko.cluster.roles";
-    private static final Pattern LIST_ELEMENT = Pattern.compile("(pekko(?:\\.[\\w-]+)+)\\.\\d+");
+    private static final Pattern LIST_ELEMENT = Pattern.compile("(pekko(?:\\.[\\w-]+)+)\\.(\\d{1,9})");
 
     public static final String DURABLE_KEYS = "muster.durable-keys";
     public static final String EXPIRING_KEYS = "muster.expiring-keys";
@@ -210,18 +210,37 @@ public final class NodeConfig {
      * property turns Pekko's default into an object, and Pekko then rejects the list that Muster has added to.
      */
     public static Config withIndexedLists(Config config, Config systemProperties) {
-        Config result = config;
+        Map<String, SortedSet<Integer>> indexesByKey = new TreeMap<>();
         for (Map.Entry<String, ConfigValue> property : systemProperties.entrySet()) {
             Matcher element = LIST_ELEMENT.matcher(property.getKey());
-            if (element.matches()
-                    && result.hasPath(element.group(1))
-                    && result.getValue(element.group(1)) instanceof ConfigList list) {
-                Map<String, ConfigValue> byIndex = new LinkedHashMap<>();
-                list.forEach(value -> byIndex.put(Integer.toString(byIndex.size()), value));
-                result = result.withValue(element.group(1), ConfigValueFactory.fromMap(byIndex));
+            if (element.matches()) {
+                indexesByKey
+                        .computeIfAbsent(element.group(1), first -> new TreeSet<>())
+                        .add(Integer.valueOf(element.group(2)));
+            }
+        }
+        Config result = config;
+        for (Map.Entry<String, SortedSet<Integer>> entry : indexesByKey.entrySet()) {
+            String key = entry.getKey();
+            if (config.hasPath(key) && config.getValue(key) instanceof ConfigList list) {
+                result = result.withValue(key, toIndexed(key, list, entry.getValue()));
             }
         }
         return result;
+    }
+
+    /** Uses every index of the system properties, because Pekko would add the elements at the others to the list. */
+    private static ConfigValue toIndexed(String key, ConfigList list, SortedSet<Integer> indexes) {
+        if (list.size() < indexes.size()) {
+            throw new ConfigException.BadValue(
+                    key, "Muster sets this list itself. Remove the system property " + key + "." + indexes.last());
+        }
+        while (indexes.size() < list.size()) {
+            indexes.add(indexes.last() + 1);
+        }
+        Map<String, ConfigValue> byIndex = new LinkedHashMap<>();
+        indexes.forEach(index -> byIndex.put(index.toString(), list.get(byIndex.size())));
+        return ConfigValueFactory.fromMap(byIndex);
     }
 
     // Settings that the application cannot override. Pekko sends a joining node the value of every key that it

@@ -239,15 +239,23 @@ class NodeConfigTest {
     @Test
     void lists_that_system_properties_set_by_index_pass_the_validation_of_pekko() {
         String instruments = "pekko.remote.artery.advanced.instruments";
-        String text = instruments + ".0 = shop.Tracing, pekko.cluster.roles.1 = other";
+        String text = instruments + ".2 = shop.Tracing, pekko.cluster.roles.1 = other";
         Config properties = ConfigFactory.parseString(text);
         Config built = configOf("", text);
 
-        Config config = NodeConfig.withIndexedLists(built, properties);
+        Config config = NodeConfig.withIndexedLists(built, properties).withFallback(properties); // As Pekko does.
 
         config.checkValid(properties.withFallback(ConfigFactory.defaultReference()), "pekko");
         assertThat(config.getStringList(instruments)).containsExactly("shop.Tracing", ConnectionStamps.class.getName());
         assertThat(config.getStringList("pekko.cluster.roles")).isEqualTo(built.getStringList("pekko.cluster.roles"));
+    }
+
+    @Test
+    void a_system_property_cannot_add_to_a_list_that_muster_sets() {
+        String text = "pekko.cluster.seed-nodes.0 = somewhere";
+
+        assertThatThrownBy(() -> NodeConfig.withIndexedLists(configOf("", text), ConfigFactory.parseString(text)))
+                .hasMessageContaining("Remove the system property pekko.cluster.seed-nodes.0");
     }
 
     private static Config configOf(String builder, String file) {
