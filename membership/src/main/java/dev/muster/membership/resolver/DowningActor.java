@@ -178,6 +178,8 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             return perform(downing.onMachineSuspended(nowNanos()));
         }
         downing.setLeaselessPeers(setup.extension().leaselessPeers());
+        // The targets also change without a cluster event, when a node becomes a voter.
+        exitWatcher.updateLivenessConnections(downing.livenessConnectionTargets());
         return perform(downing.tick(nowNanos()));
     }
 
