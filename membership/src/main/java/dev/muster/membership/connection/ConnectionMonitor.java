@@ -151,16 +151,12 @@ public final class ConnectionMonitor implements Extension {
         boolean hasAnswered = peer.hasAnswered.getAndSet(false);
         Action control = check(peer, peer.control, link, hasAnswered);
         Action messages = check(peer, peer.messages, link, hasAnswered);
-        boolean isOnBoth = control == Action.REQUEST_ON_BOTH || messages == Action.REQUEST_ON_BOTH;
-        boolean isOnControl = isOnBoth || control == Action.REQUEST;
-        boolean isOnMessages = isOnBoth || messages == Action.REQUEST;
-        if ((isOnControl || isOnMessages) && peer.mayRequest()) {
-            if (isOnControl) {
-                send(peer, peer.control, REQUEST);
-            }
-            if (isOnMessages) {
-                send(peer, peer.messages, REQUEST);
-            }
+        RequestPace.Requests requests = peer.pace.tick(control, messages, peer.wasHeard.getAndSet(false));
+        if (requests.isOnControl()) {
+            send(peer, peer.control, REQUEST);
+        }
+        if (requests.isOnMessages()) {
+            send(peer, peer.messages, REQUEST);
         }
     }
 

@@ -126,7 +126,8 @@ public final class ConnectionStamps extends RemoteInstrument {
         PeerConnections.raise(connection.received, buffer.getInt());
         peer.control.onAcknowledged(buffer.getInt());
         peer.messages.onAcknowledged(buffer.getInt());
-        if (!peer.sendsStamps) {
+        if (!peer.wasHeard.get()) {
+            peer.wasHeard.set(true);
             peer.sendsStamps = true;
         }
         if ((flags & ANSWER_FLAG) != 0) {

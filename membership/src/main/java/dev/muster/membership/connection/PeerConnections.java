@@ -16,6 +16,10 @@ final class PeerConnections {
     volatile boolean sendsStamps;
     /** Whether the peer has answered a request since the monitor's last tick. */
     final AtomicBoolean hasAnswered = new AtomicBoolean();
+    /** Whether any message of the peer has arrived since the monitor's last tick. */
+    final AtomicBoolean wasHeard = new AtomicBoolean();
+    /** Confined to the monitor's tick. */
+    final RequestPace pace;
     /** The control connection at the monitor's last tick. Confined to that tick. */
     @Nullable
     Object lastControlConnection;
@@ -59,6 +63,7 @@ final class PeerConnections {
     PeerConnections(UniqueAddress peer, Duration lease) {
         this.control = new Connection(true, lease);
         this.messages = new Connection(false, lease);
+        this.pace = new RequestPace(lease);
         this.peer = peer;
     }
 

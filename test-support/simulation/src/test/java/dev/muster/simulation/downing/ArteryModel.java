@@ -3,6 +3,7 @@ package dev.muster.simulation.downing;
 import static dev.muster.simulation.downing.DowningWorld.MILLISECOND;
 
 import dev.muster.membership.connection.ConnectionProgress;
+import dev.muster.membership.connection.RequestPace;
 import dev.muster.simulation.VirtualNetwork;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
@@ -125,6 +126,8 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
         final OutboundStream messages;
         boolean hasEverHeard;
         boolean hasAnswered;
+        boolean wasHeard;
+        final RequestPace pace = new RequestPace(world.plan.settings().lease());
 
         Association(SimulatedDowningNode from, SimulatedDowningNode to) {
             this.from = from;
@@ -150,6 +153,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
                 messages.sentAtAnyProgress = messages.sent;
             }
             hasEverHeard = true;
+            wasHeard = true;
             hasAnswered |= message.kind() == Kind.ANSWER;
             if (message.kind() == Kind.REQUEST) {
                 stream.send(new Message(Kind.ANSWER, null));
@@ -163,27 +167,27 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
                 return;
             }
             if (hasEverHeard && !disabledRules.contains(Rule.REPLACE)) {
-                check(control);
-                check(messages);
+                RequestPace.Requests requests = pace.tick(check(control), check(messages), wasHeard);
+                if (requests.isOnControl()) {
+                    control.send(new Message(Kind.REQUEST, null));
+                }
+                if (requests.isOnMessages()) {
+                    messages.send(new Message(Kind.REQUEST, null));
+                }
             }
             hasAnswered = false;
+            wasHeard = false;
             runOn(from, tickNanos, this::tick);
         }
 
-        private void check(OutboundStream stream) {
+        private ConnectionProgress.Action check(OutboundStream stream) {
             int acknowledged = Math.max(stream.acknowledged, stream.sentAtAnyProgress);
-            switch (stream.progress.tick(stream.sent, acknowledged, 0, hasAnswered)) {
-                case NONE -> {}
-                case REQUEST -> stream.send(new Message(Kind.REQUEST, null));
-                case REQUEST_ON_BOTH -> {
-                    control.send(new Message(Kind.REQUEST, null));
-                    messages.send(new Message(Kind.REQUEST, null));
-                }
-                case REPLACE -> {
-                    onReplaced.accept(stream);
-                    stream.replace();
-                }
+            ConnectionProgress.Action action = stream.progress.tick(stream.sent, acknowledged, 0, hasAnswered);
+            if (action == ConnectionProgress.Action.REPLACE) {
+                onReplaced.accept(stream);
+                stream.replace();
             }
+            return action;
         }
     }
 
