@@ -109,7 +109,7 @@ class MoveBystandersTest {
     }
 
     static final class Meter extends DurableEntity<Meter, Integer> {
-        record Run(String script) implements Request<Meter, Integer> {}
+        record Read(String script) implements Request<Meter, Integer> {}
 
         record Done() implements Request<Meter, Void> {}
 
@@ -120,7 +120,7 @@ class MoveBystandersTest {
             super(0);
             this.test = test;
             on(
-                    Run.class,
+                    Read.class,
                     run -> test.meterScripts
                             .getOrDefault(run.script(), meter -> reply(0))
                             .apply(this));
@@ -346,7 +346,7 @@ class MoveBystandersTest {
         scripts.put("pay", device -> {
             EntityRef<Meter> meter = device.meter("idle");
             calls.incrementAndGet();
-            return device.replyAfter(afterStopping(200).thenCompose(paid -> meter.ask(new Meter.Run("nothing"))));
+            return device.replyAfter(afterStopping(200).thenCompose(paid -> meter.ask(new Meter.Read("nothing"))));
         });
         meterScripts.put("pay", meter -> {
             EntityRef<Device> device = meter.device("idle");
@@ -356,7 +356,7 @@ class MoveBystandersTest {
         start();
         List<CompletableFuture<String>> outcomes = new ArrayList<>();
         outcomes.add(outcomeOf(device("payer").once("a").ask(run("pay"))));
-        outcomes.add(outcomeOf(meter("payer").once("b").ask(new Meter.Run("pay"))));
+        outcomes.add(outcomeOf(meter("payer").once("b").ask(new Meter.Read("pay"))));
         patiently().until(() -> calls.get() == outcomes.size());
 
         CompletableFuture<?> unused = stopFirstNode();
@@ -597,7 +597,7 @@ class MoveBystandersTest {
         for (int node = 0; node < 2; node++) {
             join(node);
             meter("idle")
-                    .ask(new Meter.Run("nothing"), MINUTE)
+                    .ask(new Meter.Read("nothing"), MINUTE)
                     .toCompletableFuture()
                     .join();
             device("sentinel").ask(run("nothing"), MINUTE).toCompletableFuture().join();
