@@ -75,7 +75,10 @@ final class ContextQueries {
         outgoing.add(new AddressedMessage(from.node, reply(query.queryId(), query.shard())));
     }
 
-    /** Answers in as few messages as the limit on runs allows. The other fields of a reply count as one run. */
+    /**
+     * Splits the replies into messages that stay within {@link ReplicationLimits#contextRuns}. Each reply counts as one
+     * extra run, for its ID and its flag.
+     */
     void onBatchQuery(Neighbor from, BatchQuery query, List<AddressedMessage> outgoing) {
         List<ContextReply> replies = new ArrayList<>();
         int runs = 0;
@@ -94,7 +97,7 @@ final class ContextQueries {
     }
 
     private ContextReply reply(long queryId, int shard) {
-        // If it has to be cut, it still covers all writes of this node, which have no gaps.
+        // A context with too many runs is truncated. It still covers this node's own writes, which have no gaps.
         CausalContext context = keyspace.shard(shard).context().tail(maxRuns);
         return new ContextReply(queryId, context, !join.hasJoined());
     }

@@ -178,7 +178,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             return perform(downing.onMachineSuspended(nowNanos()));
         }
         downing.setLeaselessPeers(setup.extension().leaselessPeers());
-        // The targets also change without a cluster event, when a node becomes a voter.
+        // Only voters keep liveness connections, and a node becomes a voter without any cluster event.
         exitWatcher.updateLivenessConnections(downing.livenessConnectionTargets());
         return perform(downing.tick(nowNanos()));
     }

@@ -324,7 +324,7 @@ public final class NodeConfig {
         values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", formatMillis(PreShutdownHooks.TIMEOUT));
         // A leaving node waits up to ten seconds until the other members have its replicated data.
         values.put("pekko.coordinated-shutdown.phases.service-stop.timeout", "12 s");
-        // It waits as long for the next owner of a shard for which it still holds requests.
+        // A leaving node that still holds requests waits up to ten seconds until their shards have an owner.
         values.put("pekko.coordinated-shutdown.phases.cluster-leave.timeout", "11 s");
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", PeerCertificates.class.getName());
         // Waking a thread costs more than the work of any stage between a stream and the socket, so all stages share
