@@ -1,6 +1,7 @@
 package dev.muster.runtime.store;
 
 import static dev.muster.runtime.store.Secrets.patiently;
+import static java.util.function.Predicate.isEqual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.persistence.EventOffset;
@@ -47,7 +48,7 @@ final class StoredContexts {
         StoredContexts contexts = new StoredContexts();
         try (Node node = stored.apply(contexts.node()).start()) {
             startWork(node);
-            patiently().until(() -> readAllTables.call().contains("answer 19 of 20"));
+            FAN_OUTS.forEach(items -> patiently().until(() -> completedItems(node, items), isEqual(items - 1)));
             patiently().until(() -> readAllTables.call().contains(MARKER + "acme"));
         }
         contexts.isRestarted = true;
@@ -83,6 +84,10 @@ final class StoredContexts {
         node.entity(Desk.class, "durable").withContext(CONTEXT).await(new Desk.Write());
         FAN_OUTS.forEach(items ->
                 node.entity(Poll.class, "" + items).withContext(CONTEXT).await(Poll.start(new Poll.Plan(items, ""))));
+    }
+
+    private static int completedItems(Node node, int items) {
+        return node.entity(Poll.class, "" + items).await(Poll.describeRun()).completedBranchCount();
     }
 
     private void readEvents(Node node) {
