@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -29,6 +30,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * What a move does for the entities that wait must not reorder, drop or delay other requests. The first of two nodes
@@ -317,18 +320,22 @@ class MoveBystandersTest {
         return waiter;
     }
 
-    @Test
-    void a_reply_callback_on_its_own_executor_may_await_another_entity() {
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false"})
+    void a_reply_callback_may_await_another_entity(boolean isAsync, boolean isRejected) {
         scripts.put("first", device -> {
             blockUntilStopping();
+            if (isRejected) {
+                throw new RequestRejected("no");
+            }
             return device.ok();
         });
         start();
         EntityRef<Device> second = nodes.get(0).entity(Device.class, prefix + "second");
         CompletionStage<Integer> first =
                 nodes.get(0).entity(Device.class, prefix + "first").ask(run("first"), MINUTE);
-        Function<Integer, Integer> next = reply -> second.await(run("nothing"));
-        CompletableFuture<String> caller = outcomeOf(first.thenApplyAsync(next));
+        BiFunction<Integer, Throwable, Integer> next = (reply, failure) -> second.await(run("nothing"));
+        CompletableFuture<String> caller = outcomeOf(isAsync ? first.handleAsync(next) : first.handle(next));
         running.join();
         CompletableFuture<?> unused = stopFirstNode();
         stopping.join();

@@ -659,6 +659,11 @@ public final class Activation extends EntityMailbox {
         return current != null && current.behavior().sideEffects().isInUserCode(Thread.currentThread());
     }
 
+    @Override
+    public boolean isMoving() {
+        return shard().areSendersHolding();
+    }
+
     /** Describes what the entity is doing, for the message of an ask timeout. Thread safe; the result may be stale. */
     public String describeProgress() {
         return switch (lifecycle().phase()) {
