@@ -144,7 +144,11 @@ public final class NodePages {
     private synchronized Routes getOrCreateRoutes() {
         Routes built = routes;
         if (built == null) {
-            built = NodeRoutes.create(token, HttpMemory.of(node.system()), RejectionStatuses.of(node.system()))
+            built = NodeRoutes.create(
+                            token,
+                            HttpMemory.of(node.system()),
+                            RejectionStatuses.of(node.system()),
+                            () -> NodeShutdown.hasBegun(node.system()))
                     .limitStreams(maxStreams);
             Routes forOperators = NodeRoutes.forOperators(built);
             new StandardRoutes(

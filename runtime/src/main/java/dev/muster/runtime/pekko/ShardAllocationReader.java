@@ -63,8 +63,12 @@ public final class ShardAllocationReader {
 
     private CompletableFuture<Object> readCoordinatorState(String type) {
         Object query = new Replicator.Get<>(LWWRegisterKey.create(type + "CoordinatorState"), Replicator.readLocal());
-        return Patterns.ask(system.classicSystem().actorSelection(REPLICATOR), query, ASK_TIMEOUT)
-                .toCompletableFuture();
+        try {
+            return Patterns.ask(system.classicSystem().actorSelection(REPLICATOR), query, ASK_TIMEOUT)
+                    .toCompletableFuture();
+        } catch (IllegalStateException terminated) { // The console outlasts a node that has been downed.
+            return CompletableFuture.failedFuture(terminated);
+        }
     }
 
     private SortedMap<String, List<Integer>> groupShardsByOwner(Object reply) {

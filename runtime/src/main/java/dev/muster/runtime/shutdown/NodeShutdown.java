@@ -76,6 +76,12 @@ public final class NodeShutdown {
                 .applyToEither(system.getWhenTerminated().toCompletableFuture(), done -> done);
     }
 
+    /** Returns whether the node has begun to leave its cluster or to stop, for whatever reason. */
+    public static boolean hasBegun(ActorSystem<?> system) {
+        return CoordinatedShutdown.get(system).getShutdownReason().isPresent()
+                || system.whenTerminated().isCompleted();
+    }
+
     /** Returns a future that completes with the reason for the coordinated shutdown as soon as that has begun. */
     static CompletableFuture<CoordinatedShutdown.Reason> whenShutdownBegins(ActorSystem<?> system) {
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);

@@ -7,17 +7,22 @@ import dev.muster.runtime.ViewUnavailable;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.foundation.json.FailureProblem;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 
-/** Converts what a route's handler throws to its response. */
-final class ErrorResponses {
+/**
+ * Converts what a route's handler throws to its response.
+ *
+ * @param rejectionStatuses the statuses that the codes of rejections have in the API
+ * @param isNodeStopping whether the node is stopping or has stopped. Its server can outlast it, as after a downing
+ */
+record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier isNodeStopping) {
+    static final ErrorResponses WITHOUT_NODE = new ErrorResponses(Map.of(), () -> false);
+
     private static final Logger LOG = OneLineLogger.of(HttpCall.class);
     private static final int MAX_DETAIL_CHARS = 1000;
 
-    private ErrorResponses() {}
-
-    /** Returns the response, with the statuses that the codes of rejections have in the API. */
-    static WebResponse of(Throwable thrown, WebRequest request, Map<String, Integer> rejectionStatuses) {
+    WebResponse of(Throwable thrown, WebRequest request) {
         if (thrown instanceof HttpProblem problem) {
             return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));
         } else if (thrown instanceof IllegalArgumentException) {
@@ -37,7 +42,9 @@ final class ErrorResponses {
             }
         }
         LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), thrown);
-        return WebResponse.problem(500, "the request failed; see the node's log for the cause");
+        return isNodeStopping.getAsBoolean()
+                ? WebResponse.problem(503, "this node is out of service").with("Retry-After", "1")
+                : WebResponse.problem(500, "the request failed; see the node's log for the cause");
     }
 
     /** No outcome is stated, because the handler may have changed something before the ask that failed. */

@@ -238,7 +238,7 @@ final class HttpCall {
     private void sendFailure(Throwable thrown, WebRequest parsed) {
         WebResponse response;
         try {
-            response = ErrorResponses.of(thrown, parsed, routes.rejectionStatuses());
+            response = routes.errors().of(thrown, parsed);
         } catch (RuntimeException | StackOverflowError unprintable) { // The exception's own methods are user code.
             response = WebResponse.problem(500, "the request failed");
         }

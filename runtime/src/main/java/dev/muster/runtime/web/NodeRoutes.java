@@ -6,6 +6,7 @@ import dev.muster.runtime.memory.HttpMemory;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +16,9 @@ public final class NodeRoutes {
     private NodeRoutes() {}
 
     /** Returns an empty table whose {@linkplain Routes#withToken protected routes} require the token. */
-    public static Routes create(WebToken token, HttpMemory memory, Map<String, Integer> rejectionStatuses) {
-        return new Routes(token, memory, rejectionStatuses);
+    public static Routes create(
+            WebToken token, HttpMemory memory, Map<String, Integer> rejectionStatuses, BooleanSupplier isNodeStopping) {
+        return new Routes(token, memory, new ErrorResponses(rejectionStatuses, isNodeStopping));
     }
 
     /**

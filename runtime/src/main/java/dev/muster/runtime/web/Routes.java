@@ -44,7 +44,7 @@ public final class Routes {
     private final StreamLimit streamLimit;
     private final WebToken token;
     private final HttpMemory memory;
-    private final Map<String, Integer> rejectionStatuses;
+    private final ErrorResponses errors;
     private final boolean needsToken;
     private final boolean isForOperators;
     private final @Nullable String securityPolicy;
@@ -55,20 +55,11 @@ public final class Routes {
     }
 
     Routes(WebToken token, HttpMemory memory) {
-        this(token, memory, Map.of());
+        this(token, memory, ErrorResponses.WITHOUT_NODE);
     }
 
-    Routes(WebToken token, HttpMemory memory, Map<String, Integer> rejectionStatuses) {
-        this(
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new StreamLimit(),
-                token,
-                memory,
-                rejectionStatuses,
-                false,
-                false,
-                null);
+    Routes(WebToken token, HttpMemory memory, ErrorResponses errors) {
+        this(new ArrayList<>(), new ArrayList<>(), new StreamLimit(), token, memory, errors, false, false, null);
     }
 
     private Routes(
@@ -77,7 +68,7 @@ public final class Routes {
             StreamLimit streamLimit,
             WebToken token,
             HttpMemory memory,
-            Map<String, Integer> rejectionStatuses,
+            ErrorResponses errors,
             boolean needsToken,
             boolean isForOperators,
             @Nullable String securityPolicy) {
@@ -87,7 +78,7 @@ public final class Routes {
         this.streamLimit = streamLimit;
         this.token = token;
         this.memory = memory;
-        this.rejectionStatuses = rejectionStatuses;
+        this.errors = errors;
         this.needsToken = needsToken;
         this.isForOperators = isForOperators;
     }
@@ -98,8 +89,7 @@ public final class Routes {
      * token. Routes that are added to this object directly are not affected.
      */
     public Routes withToken() {
-        return new Routes(
-                routes, streams, streamLimit, token, memory, rejectionStatuses, true, isForOperators, securityPolicy);
+        return new Routes(routes, streams, streamLimit, token, memory, errors, true, isForOperators, securityPolicy);
     }
 
     /**
@@ -113,21 +103,19 @@ public final class Routes {
     public Routes withContentSecurityPolicy(String policy) {
         String checked =
                 WebResponse.noContent().with(POLICY_HEADER, policy).headers().get(POLICY_HEADER);
-        return new Routes(
-                routes, streams, streamLimit, token, memory, rejectionStatuses, needsToken, isForOperators, checked);
+        return new Routes(routes, streams, streamLimit, token, memory, errors, needsToken, isForOperators, checked);
     }
 
     Routes forOperators() {
-        return new Routes(
-                routes, streams, streamLimit, token, memory, rejectionStatuses, needsToken, true, securityPolicy);
+        return new Routes(routes, streams, streamLimit, token, memory, errors, needsToken, true, securityPolicy);
     }
 
     HttpMemory memory() {
         return memory;
     }
 
-    Map<String, Integer> rejectionStatuses() {
-        return rejectionStatuses;
+    ErrorResponses errors() {
+        return errors;
     }
 
     /** Returns the account for the bodies of a route's requests. */

@@ -15,7 +15,6 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,7 +37,7 @@ class FloodedRoutesTest {
 
     @BeforeEach
     void start() throws IOException {
-        Routes routes = NodeRoutes.create(WebToken.NONE, memory, Map.of()).limitStreams(1);
+        Routes routes = new Routes(WebToken.NONE, memory).limitStreams(1);
         routes.post("/echo", request -> WebResponse.text(request.body())).post("/block", request -> {
             blocked.incrementAndGet();
             gate.await();
