@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * What a move does for the entities that wait must not reorder, drop or delay other requests. The first of two nodes
@@ -518,6 +519,97 @@ class MoveBystandersTest {
         scripts.put("flush", device -> device.reply(device.gateway("log").await(new Gateway.Do("nothing"))));
         lamp.ask(run("flush"), MINUTE).toCompletableFuture().join();
         return notes.get("log");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"500, 1500", "1400, 1500", "1400, 2900"})
+    void an_awaited_pipe_runs_once_however_long_another_handler_delays_its_shard(long handlerMillis, long pipeMillis) {
+        assertThat(awaitBesideHandler(handlerMillis, "call", pipeMillis)).isEqualTo("waiter: replied, calls: 1");
+    }
+
+    /** The approval waits for the next owner, so the parked ask has to be sent again. */
+    @Test
+    void a_parked_ask_beside_a_slow_handler_is_answered() {
+        assertThat(awaitBesideHandler(1400, "wait", 0)).startsWith("waiter: replied");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void calls_beside_a_slow_handler_run_once_and_in_order(boolean isHandlerAwaited) {
+        assertThat(callRepeatedlyBesideSlowHandler(isHandlerAwaited)).containsExactly(0, 1, 2, 3, 4, 5);
+    }
+
+    /** One gateway awaits an idle device six times. Another gateway may await the slow device. */
+    private Queue<Integer> callRepeatedlyBesideSlowHandler(boolean isAwaited) {
+        Queue<Integer> handled = new ConcurrentLinkedQueue<>();
+        CompletableFuture<Void> isDoorRunning = new CompletableFuture<>();
+        IntStream.range(0, 6)
+                .forEach(number -> scripts.put("step" + number, device -> {
+                    handled.add(number);
+                    return device.replyAfter(new CompletableFuture<Integer>().completeOnTimeout(0, 300, MILLISECONDS));
+                }));
+        scripts.put("slow", device -> {
+            isDoorRunning.complete(null);
+            afterStopping(4000).join();
+            return device.ok();
+        });
+        gatewayScripts.put("open", gateway -> gateway.device("door").await(run("slow")));
+        gatewayScripts.put("switch", gateway -> {
+            blockUntilStopping();
+            for (int number = 0; number < 6; number++) {
+                gateway.device("lamp").await(run("step" + number));
+            }
+            return 0;
+        });
+        start();
+        CompletableFuture<String> waiter = outcomeOf(gateway("berlin").ask(new Gateway.Do("switch"), MINUTE));
+        if (isAwaited) {
+            gateway("paris").tell(new Gateway.Do("open"));
+        } else {
+            device("door").tell(run("slow"));
+        }
+        CompletableFuture.allOf(running, isDoorRunning).join();
+
+        CompletableFuture<?> unused = stopFirstNode();
+
+        assertThat(waiter.join()).isEqualTo("replied");
+        return handled;
+    }
+
+    /** A gateway awaits an idle device, which replies later. An unrelated device is in a handler when the move begins. */
+    private String awaitBesideHandler(long handlerMillis, String script, long pipeMillis) {
+        AtomicInteger calls = new AtomicInteger();
+        CompletableFuture<Void> isDoorRunning = new CompletableFuture<>();
+        scripts.put("call", device -> {
+            calls.incrementAndGet();
+            return device.replyAfter(new CompletableFuture<Integer>().completeOnTimeout(0, pipeMillis, MILLISECONDS));
+        });
+        scripts.put("wait", device -> {
+            calls.incrementAndGet();
+            return device.awaitApproval();
+        });
+        scripts.put("approve", Device::approve);
+        scripts.put("slow", device -> {
+            isDoorRunning.complete(null);
+            afterStopping(handlerMillis).join();
+            return device.ok();
+        });
+        gatewayScripts.put("switch", gateway -> {
+            blockUntilStopping();
+            return gateway.device("lamp").await(run(script));
+        });
+        start();
+        CompletableFuture<String> waiter = outcomeOf(gateway("berlin").ask(new Gateway.Do("switch"), MINUTE));
+        device("door").tell(run("slow"));
+        CompletableFuture.allOf(running, isDoorRunning).join();
+
+        CompletableFuture<?> unused = stopFirstNode();
+        if (script.equals("wait")) {
+            afterStopping(300).join();
+            device("lamp").tell(run("approve"));
+        }
+
+        return "waiter: " + waiter.join() + ", calls: " + calls.get();
     }
 
     private CompletableFuture<Integer> afterStopping(long millis) {

@@ -75,6 +75,11 @@ public final class SideEffectCollector {
         return runningThread == callingThread;
     }
 
+    /** Returns whether any thread is in the entity's own code. Thread safe; the result may be stale. */
+    public boolean isUserCodeRunning() {
+        return runningThread != null;
+    }
+
     /** The result is also current on a thread that the handler has passed work to and is waiting for. */
     boolean isHandlerRunning() {
         return isHandlerRunning;

@@ -659,6 +659,14 @@ public final class Activation extends EntityMailbox {
         return current != null && current.behavior().sideEffects().isInUserCode(Thread.currentThread());
     }
 
+    /** Returns whether the entity's code or one of its pipes is running. Thread safe; the result may be stale. */
+    boolean isWorking() {
+        EntityInstance current = instance;
+        return current != null
+                && (current.behavior().sideEffects().isUserCodeRunning()
+                        || current.behavior().hasPendingPipes());
+    }
+
     @Override
     public boolean isMoving() {
         return shard().areSendersHolding();

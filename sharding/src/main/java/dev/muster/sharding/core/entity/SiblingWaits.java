@@ -87,14 +87,14 @@ public record SiblingWaits(Set<Pair> pairs) {
     }
 
     /**
-     * Returns whether an entity keeps its shard from stopping, other than by being awaited.
+     * Returns whether an entity keeps its shard from stopping, other than by being awaited while it is idle.
      *
      * @param isOverdue whether it has had time to stop
      */
     public boolean delaysStop(Activation entity, boolean isOverdue) {
         return entity.awaited() != null
                 || entity.needs(EntityFeature.Need.HAND_OFF_DELAY)
-                || (isOverdue && !isAwaited(entity.name()));
+                || (isOverdue && (!isAwaited(entity.name()) || entity.isWorking()));
     }
 
     public boolean covers(RequestDelivery delivery) {
