@@ -37,6 +37,9 @@ final class GracefulLeave {
     /** The wait for acknowledgments. Held requests extend it, up to the timeout of the shutdown phase. */
     private static final Duration UNSENT_REQUESTS_TIMEOUT = Duration.ofSeconds(4);
 
+    /** Held requests do not extend the wait beyond this time from the start of the hand-off, so that the node can leave. */
+    private static final Duration HAND_OFF_AND_WAIT_TIMEOUT = Duration.ofSeconds(14);
+
     /** The time for the last held request to arrive, and for the task to end before its phase does. */
     private static final Duration MARGIN = Duration.ofSeconds(1);
 
@@ -56,6 +59,7 @@ final class GracefulLeave {
     private volatile boolean hasTakenBack;
     private volatile boolean isHandingOff;
     private volatile boolean isQuiescing;
+    private volatile long handOffStartNanos = System.nanoTime();
 
     GracefulLeave(ShardingNode node) {
         this.node = node;
@@ -135,8 +139,10 @@ final class GracefulLeave {
         long phaseNanos = CoordinatedShutdown.get(node.system())
                 .timeout(CoordinatedShutdown.PhaseClusterLeave())
                 .toNanos();
+        long waitNanos = UNSENT_REQUESTS_TIMEOUT.toNanos();
+        long extendedNanos = Math.max(waitNanos, HAND_OFF_AND_WAIT_TIMEOUT.toNanos() - (nowNanos - handOffStartNanos));
         completeWhenSent(
-                sent, answers, nowNanos + UNSENT_REQUESTS_TIMEOUT.toNanos(), nowNanos + phaseNanos - MARGIN.toNanos());
+                sent, answers, nowNanos + waitNanos, nowNanos + Math.min(extendedNanos, phaseNanos - MARGIN.toNanos()));
         return sent;
     }
 
@@ -233,6 +239,7 @@ final class GracefulLeave {
      */
     private CompletionStage<Done> startHandOff() {
         Cluster cluster = Cluster.get(node.system());
+        handOffStartNanos = System.nanoTime();
         isHandingOff = !node.members().stream().allMatch(node.self()::equals) && !cluster.isTerminated();
         if (isHandingOff
                 && CLUSTER_SHUTDOWN_STATUSES.contains(cluster.selfMember().status())) {
