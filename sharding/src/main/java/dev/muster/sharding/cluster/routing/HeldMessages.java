@@ -7,6 +7,8 @@ import dev.muster.sharding.foundation.request.IdempotentCalls;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -32,8 +34,8 @@ final class HeldMessages {
     private final IdempotentCalls calls;
     private final Counts ofType;
     private long unsentBytes;
-    /** How many of the unsent requests were delayed before. They remain exempt from the limit. */
-    private int formerlyDelayed;
+    /** The unsent requests that were delayed before. They remain exempt from the limit. */
+    private final Set<RequestDelivery> formerlyDelayed = Collections.newSetFromMap(new IdentityHashMap<>(0));
 
     /** The held messages of all shards of an entity type. The limit excludes handed-back and delayed ones. */
     record Counts(int limit, AtomicInteger unsent, AtomicInteger others) {
@@ -79,7 +81,7 @@ final class HeldMessages {
             if (isStillDelayed.test(next)) {
                 delayed.add(next);
             } else {
-                formerlyDelayed++;
+                formerlyDelayed.add(next);
                 unsent.add(next);
             }
         }
@@ -162,8 +164,7 @@ final class HeldMessages {
         for (int left = unsent.size(); left > 0; left--) {
             RequestDelivery next = unsent.remove();
             if (tryTake.test(next)) {
-                if (formerlyDelayed > 0) {
-                    formerlyDelayed--;
+                if (formerlyDelayed.remove(next)) {
                     ofType.others().decrementAndGet();
                 } else {
                     ofType.unsent().decrementAndGet();
