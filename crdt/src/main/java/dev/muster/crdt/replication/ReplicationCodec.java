@@ -188,10 +188,11 @@ final class ReplicationCodec {
             case CHECK_DOTS ->
                 new ReplicationMessage.CheckDots(readShard(reader), DeltaFormat.readContext(reader, senderUid));
             case CONTEXT_QUERY -> readContextQuery(reader);
-            case CONTEXT_REPLY -> readContextReply(reader, senderUid);
+            case CONTEXT_REPLY -> readContextReply(reader, senderUid, /* isInBatch= */ false);
             case BATCH_REPLY ->
                 new ReplicationMessage.BatchReply(readList(
-                        () -> readContextReply(reader, senderUid), reader.readCount(Key.SHARDS, MIN_REPLY_BYTES)));
+                        () -> readContextReply(reader, senderUid, /* isInBatch= */ true),
+                        reader.readCount(Key.SHARDS, MIN_REPLY_BYTES)));
             case RIGHTS_REQUEST ->
                 new ReplicationMessage.RightsRequest(reader.readString(CrdtStore.MAX_KEY_BYTES), reader.readVarint());
             case PERSIST_REQUEST ->
@@ -222,11 +223,12 @@ final class ReplicationCodec {
         return new ReplicationMessage.BatchQuery(ContextQueries.roundOf(queryId), shards);
     }
 
-    private static ReplicationMessage.ContextReply readContextReply(FrameReader reader, long senderUid) {
+    private static ReplicationMessage.ContextReply readContextReply(
+            FrameReader reader, long senderUid, boolean isInBatch) {
         return new ReplicationMessage.ContextReply(
                 reader.readVarint(),
                 DeltaFormat.readContext(reader, senderUid),
-                reader.remaining() > 0 && reader.readVarintAtMost(1) == 1);
+                (isInBatch || reader.remaining() > 0) && reader.readVarintAtMost(1) == 1);
     }
 
     private static ReplicationMessage readFetchMissing(FrameReader reader, long senderUid) {

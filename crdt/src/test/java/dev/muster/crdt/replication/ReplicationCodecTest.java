@@ -77,6 +77,16 @@ class ReplicationCodecTest {
     }
 
     @Test
+    void a_batch_reply_without_its_last_flag_is_malformed() {
+        ReplicationMessage.ContextReply joining =
+                new ReplicationMessage.ContextReply(1, CausalContext.of(1, 1, 5), true);
+        byte[] frame = ReplicationCodec.encode(new Envelope(A, B, new ReplicationMessage.BatchReply(List.of(joining))));
+
+        assertThatThrownBy(() -> ReplicationCodec.decode(Arrays.copyOf(frame, frame.length - 1)))
+                .isInstanceOf(MalformedFrameException.class);
+    }
+
+    @Test
     void there_is_an_example_of_every_kind_of_message() {
         List<Class<?>> examples = new ArrayList<>();
         messages().forEach(message -> examples.add(message.getClass()));
