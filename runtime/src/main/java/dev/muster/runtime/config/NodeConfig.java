@@ -214,6 +214,9 @@ public final class NodeConfig {
         for (Map.Entry<String, ConfigValue> property : systemProperties.entrySet()) {
             Matcher element = LIST_ELEMENT.matcher(property.getKey());
             if (element.matches()) {
+                if (element.group(2).matches("0.+")) {
+                    throw new ConfigException.BadValue(property.getKey(), "Write the index without a leading zero");
+                }
                 indexesByKey
                         .computeIfAbsent(element.group(1), first -> new TreeSet<>())
                         .add(Integer.valueOf(element.group(2)));

@@ -237,6 +237,14 @@ class NodeConfigTest {
     }
 
     @Test
+    void an_index_with_a_leading_zero_is_refused() {
+        String text = "pekko.cluster.roles.01 = other";
+
+        assertThatThrownBy(() -> NodeConfig.withIndexedLists(configOf("", text), ConfigFactory.parseString(text)))
+                .hasMessageContainingAll("pekko.cluster.roles", "leading zero");
+    }
+
+    @Test
     void lists_that_system_properties_set_by_index_pass_the_validation_of_pekko() {
         String instruments = "pekko.remote.artery.advanced.instruments";
         String text = instruments + ".2 = shop.Tracing, pekko.cluster.roles.1 = other";
