@@ -84,11 +84,21 @@ final class BusyWrites {
 
     /** Waits for a round of further writes on each node, and then flushes each node to the store while they go on. */
     void requireStoredWhileWriting() {
+        awaitRound();
+        cluster.nodes().forEach(node -> flush(node, true));
+    }
+
+    /** The same for keys that are not durable, which are flushed to all members. */
+    void requireReplicatedWhileWriting() {
+        awaitRound();
+        cluster.nodes().forEach(node -> flush(node, false));
+    }
+
+    private void awaitRound() {
         writers.forEach((node, writer) -> {
             long enough = writer.completedSteps() + STEPS_PER_ROUND;
             cluster.await(node.name() + " keeps writing", Cluster.PATIENCE, () -> writer.completedSteps() >= enough);
         });
-        cluster.nodes().forEach(node -> flush(node, true));
     }
 
     private static void flush(ClusterNode node, boolean isToStore) {
