@@ -18,7 +18,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -321,22 +320,18 @@ class MoveBystandersTest {
         return waiter;
     }
 
-    @ParameterizedTest
-    @CsvSource({"false, false", "false, true", "true, false"})
-    void a_reply_callback_may_await_another_entity(boolean isAsync, boolean isRejected) {
+    @Test
+    void a_reply_callback_on_its_own_executor_may_await_another_entity() {
         scripts.put("first", device -> {
             blockUntilStopping();
-            if (isRejected) {
-                throw new RequestRejected("no");
-            }
             return device.ok();
         });
         start();
         EntityRef<Device> second = nodes.get(0).entity(Device.class, prefix + "second");
         CompletionStage<Integer> first =
                 nodes.get(0).entity(Device.class, prefix + "first").ask(run("first"), MINUTE);
-        BiFunction<Integer, Throwable, Integer> next = (reply, failure) -> second.await(run("nothing"));
-        CompletableFuture<String> caller = outcomeOf(isAsync ? first.handleAsync(next) : first.handle(next));
+        Function<Integer, Integer> next = reply -> second.await(run("nothing"));
+        CompletableFuture<String> caller = outcomeOf(first.thenApplyAsync(next));
         running.join();
         CompletableFuture<?> unused = stopFirstNode();
         stopping.join();
@@ -610,6 +605,55 @@ class MoveBystandersTest {
         }
 
         return "waiter: " + waiter.join() + ", calls: " + calls.get();
+    }
+
+    @Test
+    void a_move_does_not_reorder_the_callbacks_of_local_asks() {
+        scripts.put("first", device -> {
+            blockUntilStopping();
+            return device.ok();
+        });
+        start();
+        EntityRef<Device> lamp = nodes.get(0).entity(Device.class, prefix + "lamp");
+        Queue<Integer> order = new ConcurrentLinkedQueue<>();
+        lamp.tell(run("first"));
+        running.join();
+        CompletableFuture<?>[] callbacks = IntStream.range(0, 100)
+                .mapToObj(number -> lamp.ask(run("nothing"), MINUTE)
+                        .thenRun(() -> {
+                            sleep(number % 10 == 0 ? 5 : 0);
+                            order.add(number);
+                        })
+                        .toCompletableFuture())
+                .toArray(CompletableFuture[]::new);
+
+        CompletableFuture<?> unused = stopFirstNode();
+        CompletableFuture.allOf(callbacks).join();
+
+        assertThat(List.copyOf(order)).isSorted();
+    }
+
+    @Test
+    void a_stopping_node_sends_the_tell_of_a_slow_reply_callback() {
+        scripts.put("first", device -> {
+            blockUntilStopping();
+            return device.ok();
+        });
+        start();
+        EntityRef<Gateway> log = nodes.get(0).entity(Gateway.class, "log");
+        CompletionStage<Void> callback = nodes.get(0)
+                .entity(Device.class, prefix + "lamp")
+                .ask(run("first"), MINUTE)
+                .thenRun(() -> {
+                    sleep(3000);
+                    log.tell(new Gateway.Note(1));
+                });
+        running.join();
+
+        stopFirstNode().join();
+
+        assertThat(callback).succeedsWithin(MINUTE);
+        patiently().until(() -> noteCount() == 1);
     }
 
     private CompletableFuture<Integer> afterStopping(long millis) {

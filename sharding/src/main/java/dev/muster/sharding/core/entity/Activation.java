@@ -667,11 +667,6 @@ public final class Activation extends EntityMailbox {
                         || current.behavior().hasPendingPipes());
     }
 
-    @Override
-    public boolean isMoving() {
-        return shard().areSendersHolding();
-    }
-
     /** Describes what the entity is doing, for the message of an ask timeout. Thread safe; the result may be stale. */
     public String describeProgress() {
         return switch (lifecycle().phase()) {

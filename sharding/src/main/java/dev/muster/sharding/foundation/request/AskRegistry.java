@@ -391,7 +391,7 @@ public final class AskRegistry implements Extension {
     }
 
     private boolean releaseIfDoneOrExpired(PendingAsk<?> ask, long nowNanos) {
-        if (ask.isDone()) {
+        if (ask.isFinished()) {
             ask.release();
             return true;
         }

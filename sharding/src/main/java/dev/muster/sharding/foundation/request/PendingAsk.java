@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An ask from this node that is waiting for its reply. It completes with the reply or an {@link EntityException}, on
- * the thread that delivers the reply, unless a move waits for that thread.
+ * the thread that delivers the reply.
  *
  * <p>A thread that blocks on this future expires it at the deadline itself, so a timeout does not depend on another
  * thread that might be blocked too. Thread safe.
@@ -70,9 +70,6 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
 
     /** Whether a handler has run for an attempt and deferred its reply, before the request was returned for a retry. */
     private volatile boolean wasParked;
-
-    /** Whether the first reply is on its way to another thread, so that no later one counts. */
-    private volatile boolean isAnswered;
 
     /** The id that a reply from another node refers to; 0 if the request has not left this node. */
     private volatile long correlationId;
@@ -386,7 +383,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
 
     @Override
     public boolean isFinished() {
-        return isDone() || isAnswered;
+        return isDone();
     }
 
     @Override
@@ -401,7 +398,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
 
     @Override
     public void reply(Class<?> repliedClass, @Nullable Object value) {
-        if (isFinished()) {
+        if (isDone()) {
             return;
         }
         if (target.protocol().hasImmutableReply(repliedClass) && SizeEstimator.isCertainlySmall(value)) {
@@ -415,9 +412,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
 
     @Override
     public void fail(ReplyStatus status, String text) {
-        if (!isAnswered) {
-            onAttemptFailed(status, FailureCodec.decode(status, text));
-        }
+        onAttemptFailed(status, FailureCodec.decode(status, text));
     }
 
     private void onAttemptFailed(ReplyStatus status, RequestFailure failure) {
@@ -432,13 +427,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         } else if (failure.notice() != null) {
             fail(new InboxNotice.Received(failure.notice(), failure.toException()));
         } else {
-            EntityException thrown =
-                    wasParked ? RequestFailure.afterParkedAttempt(failure.toException()) : failure.toException();
-            if (couldCallbacksDelayMove()) {
-                completeLater(() -> fail(thrown));
-            } else {
-                fail(thrown);
-            }
+            fail(wasParked ? RequestFailure.afterParkedAttempt(failure.toException()) : failure.toException());
         }
     }
 
@@ -502,9 +491,6 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     /** Completes the ask with an encoded reply, which may come from this node or another. */
     @Override
     public void replyEncoded(EncodedReply answer) {
-        if (isAnswered) {
-            return;
-        }
         if (answer.status() != ReplyStatus.SUCCESS) {
             onAttemptFailed(answer.status(), FailureCodec.decode(answer));
             return;
@@ -561,31 +547,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         return isFirst;
     }
 
-    private void succeed(@Nullable Object value) {
-        if (couldCallbacksDelayMove()) {
-            completeLater(() -> succeedNow(value));
-        } else {
-            succeedNow(value);
-        }
-    }
-
-    /**
-     * A callback may wait for a request that is held until the replying entity has stopped. An ask from an entity is
-     * still completed at once, so that the result of a pipe reaches its entity before that one stops.
-     */
-    private boolean couldCallbacksDelayMove() {
-        RequestDelivery sent = delivery;
-        return asks.threads().isInMovingEntity() && sent != null && sent.sender() == null;
-    }
-
-    private void completeLater(Runnable completion) {
-        isAnswered = true;
-        asks.threads().executor().execute(completion);
-    }
-
     // the value has the request's declared reply type R, and is null only for Void
     @SuppressWarnings({"unchecked", "NullAway"})
-    private void succeedNow(@Nullable Object value) {
+    private void succeed(@Nullable Object value) {
         complete((R) value);
         release();
     }

@@ -28,11 +28,6 @@ public interface EntityExecutor {
         return null;
     }
 
-    /** Returns whether the current thread is running an entity whose shard is about to move. */
-    default boolean isInMovingEntity() {
-        return false;
-    }
-
     /**
      * Is called before the current thread waits for a reply from the given entity. Returns the error to throw if the
      * thread is running that same entity, and otherwise null.

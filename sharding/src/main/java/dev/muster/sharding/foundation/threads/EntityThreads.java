@@ -95,12 +95,6 @@ public final class EntityThreads implements Extension, EntityExecutor {
         return running != null && running.isInUserCode() ? running : null;
     }
 
-    @Override
-    public boolean isInMovingEntity() {
-        RunningEntity running = runningEntity();
-        return running != null && running.isMoving();
-    }
-
     private @Nullable RunningEntity runningEntity() {
         ThreadProgress thread = ThreadProgress.current();
         return thread == null || thread.pool != pool ? null : thread.entity();

@@ -20,11 +20,6 @@ public interface RunningEntity {
         return false;
     }
 
-    /** Returns whether the entity's shard is about to move, which it can do only once this thread has left it. */
-    default boolean isMoving() {
-        return false;
-    }
-
     /** Is called before the entity's thread blocks for the reply of another entity. */
     default void onWaitFor(String otherType, String otherId) {}
 }
