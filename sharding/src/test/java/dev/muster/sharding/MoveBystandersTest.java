@@ -517,7 +517,7 @@ class MoveBystandersTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"500, 1500", "1400, 1500", "1400, 2900"})
+    @CsvSource({"500, 1500", "1400, 1500", "1400, 2200"})
     void an_awaited_pipe_runs_once_however_long_another_handler_delays_its_shard(long handlerMillis, long pipeMillis) {
         assertThat(awaitBesideHandler(handlerMillis, "call", pipeMillis)).isEqualTo("waiter: replied, calls: 1");
     }
@@ -654,6 +654,68 @@ class MoveBystandersTest {
 
         assertThat(callback).succeedsWithin(MINUTE);
         patiently().until(() -> noteCount() == 1);
+    }
+
+    /** The control has no unrelated pipe. The approval waits for the next owner in both cases. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void an_unrelated_pipe_of_an_awaited_entity_does_not_stall_the_move(boolean hasPipe) {
+        scripts.put("wait", device -> {
+            if (hasPipe) {
+                Effect<Integer> unused = device.replyAfter(new CompletableFuture<>());
+            }
+            return device.awaitApproval();
+        });
+        scripts.put("approve", Device::approve);
+
+        assertThat(awaitWithBystander("wait")).isEqualTo("waiter: replied, bystander: replied");
+    }
+
+    /** The manual recommends a pipe for a call that leads back to the caller's type. */
+    @Test
+    void a_pipe_that_leads_back_to_its_shard_does_not_stall_the_move() {
+        scripts.put("call", device -> device.replyAfter(device("other").ask(run("nothing"), MINUTE)));
+
+        assertThat(awaitWithBystander("call")).isEqualTo("waiter: replied, bystander: replied");
+    }
+
+    @Test
+    void a_gateway_that_keeps_calling_does_not_stall_the_move() {
+        scripts.put(
+                "step",
+                device -> device.replyAfter(new CompletableFuture<Integer>().completeOnTimeout(0, 300, MILLISECONDS)));
+
+        assertThat(awaitWithBystander("step")).isEqualTo("waiter: replied, bystander: replied");
+    }
+
+    /** Like {@link #awaitBesideHandler}. A caller with the default timeout asks another device when the move begins. */
+    private String awaitWithBystander(String script) {
+        CompletableFuture<Void> isDoorRunning = new CompletableFuture<>();
+        scripts.put("slow", device -> {
+            isDoorRunning.complete(null);
+            afterStopping(1400).join();
+            return device.ok();
+        });
+        gatewayScripts.put("switch", gateway -> {
+            blockUntilStopping();
+            for (int call = 0; call < (script.equals("step") ? 18 : 1); call++) {
+                gateway.device("lamp").await(run(script));
+            }
+            return 0;
+        });
+        start();
+        CompletableFuture<String> waiter = outcomeOf(gateway("berlin").ask(new Gateway.Do("switch"), MINUTE));
+        device("door").tell(run("slow"));
+        CompletableFuture.allOf(running, isDoorRunning).join();
+
+        CompletableFuture<?> unused = stopFirstNode();
+        stopping.join();
+        CompletableFuture<String> bystander = outcomeOf(device("bystander").ask(run("nothing")));
+        if (script.equals("wait")) {
+            afterStopping(300).join();
+            device("lamp").tell(run("approve"));
+        }
+        return "waiter: " + waiter.join() + ", bystander: " + bystander.join();
     }
 
     private CompletableFuture<Integer> afterStopping(long millis) {

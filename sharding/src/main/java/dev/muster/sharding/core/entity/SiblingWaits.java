@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record SiblingWaits(Set<Pair> pairs) {
     public static final SiblingWaits NONE = new SiblingWaits(Set.of());
+
+    /** Lets the shard move before the asks that wait for its next owner reach their default timeout. */
+    private static final long MAX_AWAITED_WORK_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** The two ends of a request between siblings. */
     public record Pair(EntityName sender, EntityName recipient) {
@@ -94,7 +98,8 @@ public record SiblingWaits(Set<Pair> pairs) {
     public boolean delaysStop(Activation entity, boolean isOverdue) {
         return entity.awaited() != null
                 || entity.needs(EntityFeature.Need.HAND_OFF_DELAY)
-                || (isOverdue && (!isAwaited(entity.name()) || entity.isWorking()));
+                || (isOverdue && !isAwaited(entity.name()))
+                || (isOverdue && entity.isWorking() && entity.shard().stoppingForNanos() < MAX_AWAITED_WORK_NANOS);
     }
 
     public boolean covers(RequestDelivery delivery) {
