@@ -1,6 +1,7 @@
 package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import dev.muster.runtime.shutdown.NodeShutdown;
@@ -53,6 +54,10 @@ class DownedNodeTest {
                             "/clicks",
                             request -> WebResponse.text(
                                     "" + node.counters().get("clicks").value()));
+                    routes.post("/lamp", request -> {
+                        node.entity(Lamp.class, "a").tell(new Lamp.Read());
+                        return WebResponse.noContent();
+                    });
                     routes.get("/bug", request -> {
                         throw new IllegalStateException("a bug");
                     });
@@ -61,8 +66,11 @@ class DownedNodeTest {
             assertThat(send(node, "GET", "/bug").statusCode()).isEqualTo(500);
 
             down(node);
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> send(node, "GET", "/live").statusCode() == 503);
 
             assertThat(send(node, "GET", "/lamp").statusCode()).isEqualTo(503);
+            assertThat(send(node, "POST", "/lamp").statusCode()).isEqualTo(503);
             HttpResponse<Void> click = send(node, "POST", "/clicks");
             assertThat(click.statusCode()).isEqualTo(503);
             assertThat(click.headers().firstValue("Muster-Key-Ignored"))

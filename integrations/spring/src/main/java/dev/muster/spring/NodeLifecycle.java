@@ -1,9 +1,9 @@
 package dev.muster.spring;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.ShutdownProgress;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.admin.NodeDrain;
-import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.shutdown.ProcessTerminator;
 import dev.muster.runtime.web.Pages;
 import dev.muster.sharding.cluster.release.ApplicationStart;
@@ -54,7 +54,7 @@ final class NodeLifecycle implements SmartLifecycle, ApplicationListener<Applica
         this.pages = node.pages();
         node.closeFirst(this::closeApplicationIfDraining);
         // Use a dedicated thread, because event listeners may block or exit the process.
-        CompletionStage<Void> unused = NodeShutdown.whenStopped(node.system())
+        CompletionStage<Void> unused = ShutdownProgress.whenStopped(node.system())
                 .thenRunAsync(
                         this::markLivenessBrokenUnlessClosing, task -> new Thread(task, "muster-node-end").start());
     }

@@ -2,6 +2,7 @@ package dev.muster.runtime.node;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.threads.ShutdownProgress;
 import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
@@ -13,7 +14,6 @@ import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.memory.HttpMemory;
-import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.tls.ServerCertificates;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.runtime.web.NodeRoutes;
@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -144,19 +145,12 @@ public final class NodePages {
     private synchronized Routes getOrCreateRoutes() {
         Routes built = routes;
         if (built == null) {
+            BooleanSupplier hasStopped = ShutdownProgress.whenStopped(node.system())::isDone;
             built = NodeRoutes.create(
-                            token,
-                            HttpMemory.of(node.system()),
-                            RejectionStatuses.of(node.system()),
-                            () -> NodeShutdown.hasBegun(node.system()))
+                            token, HttpMemory.of(node.system()), RejectionStatuses.of(node.system()), hasStopped)
                     .limitStreams(maxStreams);
             Routes forOperators = NodeRoutes.forOperators(built);
-            new StandardRoutes(
-                            NodeShutdown.whenStopped(node.system())::isDone,
-                            node.membership(),
-                            node.readiness(),
-                            metrics)
-                    .addTo(forOperators);
+            new StandardRoutes(hasStopped, node.membership(), node.readiness(), metrics).addTo(forOperators);
             applicationRoutes.accept(built);
             new AdminRoutes(node, hooks).addTo(forOperators);
             new ConsoleRoutes(node, hooks).addTo(forOperators);

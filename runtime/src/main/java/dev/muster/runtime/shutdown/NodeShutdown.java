@@ -1,9 +1,9 @@
 package dev.muster.runtime.shutdown;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.ShutdownProgress;
 import dev.muster.runtime.pekko.ActorSystems;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -57,42 +57,12 @@ public final class NodeShutdown {
 
     /** Logs a warning when the node is downed. Call this for a node whose process keeps running after that. */
     public static void warnWhenDowned(ActorSystem<?> system) {
-        CompletionStage<Void> unused = whenShutdownBegins(system).thenAccept(reason -> {
+        CompletionStage<Void> unused = ShutdownProgress.whenBegun(system).thenAccept(reason -> {
             if (reason.equals(CoordinatedShutdown.clusterDowningReason())) {
                 LOG.warn("This node was downed. It serves nothing any more, and never rejoins its cluster. Restart its "
                         + "process, or use startOrExit() under a supervisor that does so.");
             }
         });
-    }
-
-    /**
-     * Returns a future that completes when the node has stopped for good. A blocked handler can keep the actor system
-     * from ever terminating, so the end of the coordinated shutdown counts too, because each of its phases has a timeout.
-     */
-    public static CompletableFuture<Done> whenStopped(ActorSystem<?> system) {
-        return whenShutdownBegins(system)
-                .thenCompose(CoordinatedShutdown.get(system)::runAll) // Returns the result of the running shutdown.
-                .exceptionally(failure -> Done.done())
-                .applyToEither(system.getWhenTerminated().toCompletableFuture(), done -> done);
-    }
-
-    /** Returns whether the node has begun to leave its cluster or to stop, for whatever reason. */
-    public static boolean hasBegun(ActorSystem<?> system) {
-        return CoordinatedShutdown.get(system).getShutdownReason().isPresent()
-                || system.whenTerminated().isCompleted();
-    }
-
-    /** Returns a future that completes with the reason for the coordinated shutdown as soon as that has begun. */
-    static CompletableFuture<CoordinatedShutdown.Reason> whenShutdownBegins(ActorSystem<?> system) {
-        CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
-        CompletableFuture<CoordinatedShutdown.Reason> reason = new CompletableFuture<>();
-        shutdown.addTask(CoordinatedShutdown.PhaseBeforeServiceUnbind(), "muster-shutdown-reason", () -> {
-            shutdown.getShutdownReason().ifPresent(reason::complete);
-            return CompletableFuture.completedFuture(Done.done());
-        });
-        // The shutdown may already have begun, in which case the task never runs.
-        shutdown.getShutdownReason().ifPresent(reason::complete);
-        return reason;
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.muster.runtime.shutdown;
 
 import dev.muster.membership.downing.Decision;
+import dev.muster.membership.threads.ShutdownProgress;
 import dev.muster.runtime.admin.NodeDrain;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +36,7 @@ public final class ProcessTerminator {
             Supplier<List<Decision>> decisions,
             LostWritesGuard lostWrites,
             BooleanSupplier isCloseRequested) {
-        CompletableFuture<CoordinatedShutdown.Reason> shutdownReason = NodeShutdown.whenShutdownBegins(system);
+        CompletableFuture<CoordinatedShutdown.Reason> shutdownReason = ShutdownProgress.whenBegun(system);
         NodeDrain drain = NodeDrain.of(system);
         Runnable exitTask = () -> {
             CoordinatedShutdown.Reason reason = shutdownReason.join();

@@ -14,15 +14,21 @@ import org.slf4j.Logger;
  * Converts what a route's handler throws to its response.
  *
  * @param rejectionStatuses the statuses that the codes of rejections have in the API
- * @param isNodeStopping whether the node is stopping or has stopped. Its server can outlast it, as after a downing
+ * @param hasNodeStopped whether the node has stopped. Its server can outlast it, as after a downing
  */
-record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier isNodeStopping) {
+record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier hasNodeStopped) {
     static final ErrorResponses WITHOUT_NODE = new ErrorResponses(Map.of(), () -> false);
 
     private static final Logger LOG = OneLineLogger.of(HttpCall.class);
     private static final int MAX_DETAIL_CHARS = 1000;
 
-    WebResponse of(Throwable thrown, WebRequest request) {
+    /**
+     * Returns the response.
+     *
+     * @param hadNodeStopped whether the node had stopped when the request arrived. Otherwise the request may have taken
+     *     effect, and status 503 would invite a proxy to repeat it
+     */
+    WebResponse of(Throwable thrown, WebRequest request, boolean hadNodeStopped) {
         if (thrown instanceof HttpProblem problem) {
             return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));
         } else if (thrown instanceof IllegalArgumentException) {
@@ -42,8 +48,8 @@ record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier is
             }
         }
         LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), thrown);
-        return isNodeStopping.getAsBoolean()
-                ? WebResponse.problem(503, "this node is out of service").with("Retry-After", "1")
+        return hadNodeStopped
+                ? WebResponse.problem(503, "this node has stopped").with("Retry-After", "1")
                 : WebResponse.problem(500, "the request failed; see the node's log for the cause");
     }
 

@@ -42,6 +42,7 @@ final class HttpCall {
     private final Routes routes;
     private final SiteHeaders site;
     private final Responder responder;
+    private final boolean hadNodeStopped;
     private Routes.@Nullable Match match;
     private @Nullable WebRequest request;
     private volatile boolean hasHandlerRun;
@@ -51,6 +52,7 @@ final class HttpCall {
         this.routes = routes;
         this.site = site;
         this.responder = responder;
+        this.hadNodeStopped = routes.errors().hasNodeStopped().getAsBoolean();
     }
 
     Responder responder() {
@@ -238,7 +240,7 @@ final class HttpCall {
     private void sendFailure(Throwable thrown, WebRequest parsed) {
         WebResponse response;
         try {
-            response = routes.errors().of(thrown, parsed);
+            response = routes.errors().of(thrown, parsed, hadNodeStopped);
         } catch (RuntimeException | StackOverflowError unprintable) { // The exception's own methods are user code.
             response = WebResponse.problem(500, "the request failed");
         }

@@ -17,8 +17,8 @@ public final class NodeRoutes {
 
     /** Returns an empty table whose {@linkplain Routes#withToken protected routes} require the token. */
     public static Routes create(
-            WebToken token, HttpMemory memory, Map<String, Integer> rejectionStatuses, BooleanSupplier isNodeStopping) {
-        return new Routes(token, memory, new ErrorResponses(rejectionStatuses, isNodeStopping));
+            WebToken token, HttpMemory memory, Map<String, Integer> rejectionStatuses, BooleanSupplier hasNodeStopped) {
+        return new Routes(token, memory, new ErrorResponses(rejectionStatuses, hasNodeStopped));
     }
 
     /**

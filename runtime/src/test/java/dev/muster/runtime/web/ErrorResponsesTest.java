@@ -20,7 +20,7 @@ class ErrorResponsesTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "TIMEOUT")
     void a_failure_without_a_code_is_an_internal_error_unless_it_is_an_overload(FailureReason reason) {
         WebResponse response = ErrorResponses.WITHOUT_NODE.of(
-                EntityException.of(reason, RequestOutcome.NOT_APPLIED, "secret"), REQUEST);
+                EntityException.of(reason, RequestOutcome.NOT_APPLIED, "secret"), REQUEST, false);
 
         assertThat(response.status()).isEqualTo(reason == FailureReason.OVERLOADED ? 503 : 500);
         assertThat(new String(response.body(), UTF_8)).doesNotContain("secret", "outcome");
@@ -30,12 +30,12 @@ class ErrorResponsesTest {
     void a_rejection_with_a_code_is_a_conflict_unless_its_code_is_mapped() {
         Throwable thrown = new CompletionException(RequestRejected.withCode("not-found", "No such order."));
 
-        WebResponse response = ErrorResponses.WITHOUT_NODE.of(thrown, REQUEST);
+        WebResponse response = ErrorResponses.WITHOUT_NODE.of(thrown, REQUEST, false);
 
         assertThat(response.status()).isEqualTo(409);
         assertThat(new String(response.body(), UTF_8)).contains("\"code\":\"not-found\"", "No such order.");
         assertThat(new ErrorResponses(Map.of("not-found", 404), () -> false)
-                        .of(thrown, REQUEST)
+                        .of(thrown, REQUEST, false)
                         .status())
                 .isEqualTo(404);
     }

@@ -398,6 +398,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             throw noLeaseException();
         }
+        gateway.asks().requireRunning();
         EntityName from = registerSender();
         String trace = gateway.observer().traceTell(id, request.getClass());
         ReplyTo replyTo =

@@ -3,6 +3,8 @@ package dev.muster.sharding.foundation.request;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.PerSystemExtensionId;
+import dev.muster.membership.threads.ShutdownProgress;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
@@ -49,6 +51,7 @@ public final class AskRegistry implements Extension {
     private static final int MAX_UNSWEPT_ASKS = 100_000;
 
     private static final PerSystemExtensionId<AskRegistry> ID = new PerSystemExtensionId<>(AskRegistry::start);
+    private static final String NODE_STOPPED = "This node has stopped; nothing was done";
     private static final Duration SWEEP_PERIOD = Duration.ofMillis(20);
 
     /** The longest time that a completed ask, and thus its reply, stays referenced. */
@@ -142,6 +145,8 @@ public final class AskRegistry implements Extension {
                 MemoryBudget.of(system),
                 OnDemandTimer.delayed(system.scheduler(), SWEEP_PERIOD, executor));
         system.registerOnTermination(asks::expireAll);
+        // A blocked handler keeps the system from terminating.
+        CompletableFuture<Void> unused = ShutdownProgress.whenStopped(system).thenRun(asks::expireAll);
         return asks;
     }
 
@@ -174,9 +179,16 @@ public final class AskRegistry implements Extension {
         }
         sweepTimer.arm();
         if (isTerminated) {
-            ask.fail(ReplyStatus.NOT_OWNER, "This node has stopped; nothing was done");
+            ask.fail(ReplyStatus.NOT_OWNER, NODE_STOPPED);
         }
         return ask;
+    }
+
+    /** Throws {@link NotOwner} if the node has stopped. */
+    public void requireRunning() {
+        if (isTerminated) {
+            throw new NotOwner(NODE_STOPPED);
+        }
     }
 
     /** Registers an ask that is sent to another node, and returns its correlation id. */

@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.subscription;
 
 import dev.muster.membership.threads.PerSystemExtensionId;
+import dev.muster.membership.threads.ShutdownProgress;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.NotOwner;
@@ -100,7 +101,7 @@ public final class Subscriptions implements Extension {
                 AskRegistry.of(system),
                 () -> SubscriberThreads.of(system),
                 ThreadLocalRandom.current().nextLong());
-        CompletionStage<?> unused = system.getWhenTerminated().whenComplete((done, failure) -> subscriptions.close());
+        CompletionStage<?> unused = ShutdownProgress.whenStopped(system).thenRun(subscriptions::close);
         return subscriptions;
     }
 
