@@ -40,6 +40,7 @@ import dev.muster.sharding.cluster.release.ReleaseRoles;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -210,20 +211,18 @@ public final class NodeConfig {
      * property turns Pekko's default into an object, and Pekko then rejects the list that Muster has added to.
      */
     public static Config withIndexedLists(Config config, Config systemProperties) {
-        Map<String, SortedSet<Integer>> indexesByKey = new TreeMap<>();
+        Map<String, SortedSet<String>> indexesByKey = new TreeMap<>();
         for (Map.Entry<String, ConfigValue> property : systemProperties.entrySet()) {
             Matcher element = LIST_ELEMENT.matcher(property.getKey());
             if (element.matches()) {
-                if (element.group(2).matches("0.+")) {
-                    throw new ConfigException.BadValue(property.getKey(), "Write the index without a leading zero");
-                }
                 indexesByKey
-                        .computeIfAbsent(element.group(1), first -> new TreeSet<>())
-                        .add(Integer.valueOf(element.group(2)));
+                        .computeIfAbsent(
+                                element.group(1), first -> new TreeSet<>(Comparator.comparingInt(Integer::parseInt)))
+                        .add(element.group(2)); // As text, because 01 and 1 are different keys.
             }
         }
         Config result = config;
-        for (Map.Entry<String, SortedSet<Integer>> entry : indexesByKey.entrySet()) {
+        for (Map.Entry<String, SortedSet<String>> entry : indexesByKey.entrySet()) {
             String key = entry.getKey();
             if (config.hasPath(key) && config.getValue(key) instanceof ConfigList list) {
                 result = result.withValue(key, toIndexed(key, list, entry.getValue()));
@@ -233,16 +232,16 @@ public final class NodeConfig {
     }
 
     /** Uses every index of the system properties, because Pekko would add the elements at the others to the list. */
-    private static ConfigValue toIndexed(String key, ConfigList list, SortedSet<Integer> indexes) {
+    private static ConfigValue toIndexed(String key, ConfigList list, SortedSet<String> indexes) {
         if (list.size() < indexes.size()) {
             throw new ConfigException.BadValue(
                     key, "Muster sets this list itself. Remove the system property " + key + "." + indexes.last());
         }
         while (indexes.size() < list.size()) {
-            indexes.add(indexes.last() + 1);
+            indexes.add(Integer.toString(Integer.parseInt(indexes.last()) + 1));
         }
         Map<String, ConfigValue> byIndex = new LinkedHashMap<>();
-        indexes.forEach(index -> byIndex.put(index.toString(), list.get(byIndex.size())));
+        indexes.forEach(index -> byIndex.put(index, list.get(byIndex.size())));
         return ConfigValueFactory.fromMap(byIndex);
     }
 

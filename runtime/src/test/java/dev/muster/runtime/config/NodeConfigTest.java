@@ -237,11 +237,14 @@ class NodeConfigTest {
     }
 
     @Test
-    void an_index_with_a_leading_zero_is_refused() {
+    void an_index_with_a_leading_zero_replaces_none_of_the_roles() {
         String text = "pekko.cluster.roles.01 = other";
+        Config properties = ConfigFactory.parseString(text);
+        Config built = configOf("", text);
 
-        assertThatThrownBy(() -> NodeConfig.withIndexedLists(configOf("", text), ConfigFactory.parseString(text)))
-                .hasMessageContainingAll("pekko.cluster.roles", "leading zero");
+        Config config = NodeConfig.withIndexedLists(built, properties).withFallback(properties);
+
+        assertThat(config.getStringList("pekko.cluster.roles")).isEqualTo(built.getStringList("pekko.cluster.roles"));
     }
 
     @Test
