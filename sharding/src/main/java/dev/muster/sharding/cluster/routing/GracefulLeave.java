@@ -37,7 +37,7 @@ final class GracefulLeave {
     /** The wait for acknowledgments. Held requests extend it, up to the timeout of the shutdown phase. */
     private static final Duration UNSENT_REQUESTS_TIMEOUT = Duration.ofSeconds(4);
 
-    /** Held requests do not extend the wait beyond this time from the start of the hand-off, so that the node can leave. */
+    /** The limit for the hand-off and the wait for held requests together. It leaves {@code close()} time to exit. */
     private static final Duration HAND_OFF_AND_WAIT_TIMEOUT = Duration.ofSeconds(14);
 
     /** The time for the last held request to arrive, and for the task to end before its phase does. */

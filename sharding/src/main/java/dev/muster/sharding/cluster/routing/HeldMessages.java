@@ -34,7 +34,7 @@ final class HeldMessages {
     private final IdempotentCalls calls;
     private final Counts ofType;
     private long unsentBytes;
-    /** The unsent requests that were delayed before. They remain exempt from the limit. */
+    /** The requests that have moved from {@link #delayed} to {@link #unsent}. They still do not count toward the limit. */
     private final Set<RequestDelivery> formerlyDelayed = Collections.newSetFromMap(new IdentityHashMap<>(0));
 
     /** The held messages of all shards of an entity type. The limit excludes handed-back and delayed ones. */

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 public record SiblingWaits(Set<Pair> pairs) {
     public static final SiblingWaits NONE = new SiblingWaits(Set.of());
 
-    /** Lets the shard move before the asks that wait for its next owner reach their default timeout. */
+    /**
+     * How long the work of an awaited entity may delay its shard. With another second for the last replies, the shard
+     * moves before the asks of other callers reach the default timeout of five seconds.
+     */
     private static final long MAX_AWAITED_WORK_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** The two ends of a request between siblings. */

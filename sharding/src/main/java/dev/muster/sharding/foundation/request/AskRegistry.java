@@ -145,7 +145,7 @@ public final class AskRegistry implements Extension {
                 MemoryBudget.of(system),
                 OnDemandTimer.delayed(system.scheduler(), SWEEP_PERIOD, executor));
         system.registerOnTermination(asks::expireAll);
-        // A blocked handler keeps the system from terminating.
+        // A blocked handler can keep the system from terminating, and the asks must fail even then.
         CompletableFuture<Void> unused = ShutdownProgress.whenStopped(system).thenRun(asks::expireAll);
         return asks;
     }
