@@ -13,8 +13,7 @@ package dev.muster.sharding;
  * @param expiredAsks asks from this node that timed out, or whose destination node was removed from the cluster
  * @param unsent requests and replies that were still queued for another node when it was removed, and replies that were
  *     dropped because that queue was full. The requests go to their entities' next owners
- * @param lostOnTheWay requests and replies to this node that were lost with a broken connection, because their sender
- *     runs an earlier version of Muster, which does not resend them
+ * @param lostOnTheWay always 0, because the requests and replies that a broken connection loses are sent again
  * @param held the number of messages that this node is buffering now because the owner of their shard is unknown
  */
 public record DeliveryCounters(

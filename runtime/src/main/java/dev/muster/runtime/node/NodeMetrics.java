@@ -290,7 +290,7 @@ public final class NodeMetrics {
                 counters.unsent());
         add(
                 "muster_delivery_lost_total",
-                "Requests and replies from an earlier version of Muster that were lost with a broken connection.",
+                "Always 0, because the requests and replies that a broken connection loses are sent again.",
                 counters.lostOnTheWay());
         add(
                 "muster_delivery_resent_total",

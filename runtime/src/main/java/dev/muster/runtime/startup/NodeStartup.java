@@ -510,8 +510,7 @@ public final class NodeStartup {
     private void requireAgreedPlacement() {
         Cluster cluster = Cluster.get(components.services().system().classicSystem());
         for (EntityType<?> type : plan.types().all()) {
-            boolean isStored = plan.storedTypeNames().contains(type.name());
-            PlacementRoles.findConflict(cluster.state().getMembers(), cluster.selfMember(), type.name(), isStored)
+            PlacementRoles.findConflict(cluster.state().getMembers(), cluster.selfMember(), type.name())
                     .ifPresent(conflict -> {
                         throw new StartFailure(conflict);
                     });

@@ -210,7 +210,7 @@ public final class NodeEntities {
                 counters.undeliveredRequests.sum(),
                 counters.expiredAsks.sum() + counters.lostAsks.sum(),
                 counters.unsentRequests.sum() + counters.unsentReplies.sum(),
-                counters.lostOnStreams.sum(),
+                /* lostOnTheWay= */ 0,
                 regions.values().stream()
                         .mapToLong(EntityRegion::heldMessageCount)
                         .sum());

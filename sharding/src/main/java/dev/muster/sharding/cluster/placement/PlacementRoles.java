@@ -23,7 +23,7 @@ import org.apache.pekko.cluster.Member;
  * only while no older host has another separator. Members never become older, so this holds for as long as it runs.
  */
 public final class PlacementRoles {
-    /** The prefix alone is the role of every member that knows placement keys. */
+    /** The prefix alone is a role too. The previous release takes a member without it to lack placement keys. */
     private static final String PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "placement:";
 
     private static final Comparator<Member> OLDEST_FIRST = Comparator.comparingInt(Members::upNumber)
@@ -107,16 +107,9 @@ public final class PlacementRoles {
         return types;
     }
 
-    /**
-     * Returns why a member that is up must not use one of its types, or empty if it may.
-     *
-     * @param isStored whether the store records the type's separator. If not, only the coordinator can keep out a
-     *     later host from before placement keys, so every older member must know them
-     */
-    public static Optional<String> findConflict(
-            Iterable<Member> members, Member self, String typeName, boolean isStored) {
+    /** Returns why a member that is up must not use one of its types, or empty if it may. */
+    public static Optional<String> findConflict(Iterable<Member> members, Member self, String typeName) {
         String separator = separatorOf(self, typeName);
-        boolean needsCoordinator = !separator.isEmpty() && !isStored && TypeRoles.hostsType(self.getRoles(), typeName);
         for (Member member : members) {
             if (OLDEST_FIRST.compare(member, self) >= 0) {
                 continue;
@@ -128,9 +121,6 @@ public final class PlacementRoles {
                         + TypePlacement.describe(other) + ", but this node by " + TypePlacement.describe(separator)
                         + ", so both would run the same entities. Use the same @PlacementKey, or first stop the members"
                         + " that have the other one");
-            } else if (needsCoordinator && !member.hasRole(PREFIX)) {
-                return Optional.of("the member " + address + " runs a version of Muster without placement keys, so "
-                        + typeName + ", which stores nothing, cannot have a separator yet. Upgrade all nodes first");
             }
         }
         return Optional.empty();

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /** The cluster roles with which a member advertises the messages that it accepts. */
 public final class MessageRoles {
-    /** The role of a member that keeps request contexts. */
+    /** The previous release delays every request that has a context while a member lacks this role. */
     public static final String CONTEXT_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "request-contexts";
 
     private static final String LIMIT_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "takes:";

@@ -104,9 +104,6 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     private final ActorRef controlActor;
     private final GracefulLeave gracefulLeave = new GracefulLeave(this);
 
-    /** The latest view in which all members were found to keep request contexts. */
-    private volatile @Nullable CurrentClusterState viewWithContexts;
-
     private ShardingNode(ExtendedActorSystem system) {
         this.system = system;
         this.cluster = Cluster.get(system);
@@ -467,28 +464,6 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     @Override
     public int maxMessageBytesOf(NodeId node) {
         return MessageRoles.maxMessageBytes(rolesOf(node));
-    }
-
-    @Override
-    public boolean readsRequestContexts(NodeId node) {
-        return rolesOf(node).contains(MessageRoles.CONTEXT_ROLE);
-    }
-
-    /** A member without a message limit is a plain Pekko application, which handles no requests. */
-    @Override
-    @SuppressWarnings("ReferenceEquality") // Pekko replaces its view with each change.
-    public boolean supportsRequestContexts() {
-        CurrentClusterState view = cluster.state();
-        if (view == viewWithContexts) {
-            return true;
-        }
-        for (Member member : view.getMembers()) {
-            if (!member.hasRole(MessageRoles.CONTEXT_ROLE) && MessageRoles.maxMessageBytes(member.getRoles()) > 0) {
-                return false;
-            }
-        }
-        viewWithContexts = view;
-        return true;
     }
 
     /** The oldest version of Muster cannot read stored trace contexts, and an operator may want to return to it. */

@@ -6,8 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reassembles a large message from its chunks. A stream sends only one chunked message at a time. If anything between
- * two chunks is lost for good, the whole message is discarded.
+ * Reassembles a large message from its chunks. A stream sends only one chunked message at a time. If a chunk does not
+ * continue the previous one, the whole message is discarded.
  *
  * <p>Not thread safe; it is confined to an inbound stream.
  */
@@ -38,7 +38,7 @@ final class ChunkAssembler {
     }
 
     /** Discards the partially received message. */
-    void reset() {
+    private void reset() {
         bytes = EMPTY;
         size = 0;
     }

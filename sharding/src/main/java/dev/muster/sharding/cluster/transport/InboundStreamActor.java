@@ -79,7 +79,7 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             this.pauseTracker = pauseTracker;
             this.node = node;
             this.session = session;
-            this.window = new ReceiveWindow(CREDIT_THRESHOLD, session >= StreamBatch.FIRST_RESENDING_SESSION);
+            this.window = new ReceiveWindow(CREDIT_THRESHOLD);
             this.creditTo = creditTo;
         }
     }
@@ -137,7 +137,6 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             transport.counters().strayBatches.increment();
             return;
         }
-        long lostBefore = senderState.window.lostMessages();
         if (!senderState.window.onBatch(
                 batch.startPosition(), batch.messageCount(), batch.items().size(), batch.round())) {
             transport.counters().discardedBatches.increment();
@@ -145,15 +144,6 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             return;
         }
         int bufferedBefore = senderState.assembler.bufferedBytes();
-        long lost = senderState.window.lostMessages() - lostBefore;
-        if (lost > 0) {
-            transport.counters().lostOnStreams.add(lost);
-            LOG.warn(
-                    "Lost [{}] messages from [{}] with a broken connection. That node runs a version of Muster that does not resend them",
-                    lost,
-                    batch.from());
-            senderState.assembler.reset();
-        }
         chargePartialMessage(-bufferedBefore); // A message that this batch completes must not compete with itself.
         dispatchBatch(batch, senderState);
         chargePartialMessage(senderState.assembler.bufferedBytes());

@@ -520,8 +520,7 @@ public final class OutboundStream implements Runnable {
      * null. Also returns null for an ask that is no longer waiting, and for a context that the receiver cannot read.
      */
     private @Nullable EncodedItem encodeOrReject(StreamItem item) {
-        if (item instanceof StreamItem.Request ask
-                && (ask.delivery().replyTo().isFinished() || receiver.tryReturnForContext(ask.delivery()))) {
+        if (item instanceof StreamItem.Request ask && ask.delivery().replyTo().isFinished()) {
             unsent.remove(item);
             return null;
         }

@@ -6,19 +6,17 @@ import java.util.Optional;
 /**
  * The receiver's side of a stream's flow control and retransmission. It accepts each batch once and in order, and
  * decides when to send credit. A batch behind a gap is discarded, and the credit reports the gap (see
- * {@link SendWindow}). A sender of an earlier release cannot resend, so its gaps are acknowledged and counted as lost.
+ * {@link SendWindow}).
  *
  * <p>Not thread safe; it is confined to an inbound stream.
  */
 @Pure
 public final class ReceiveWindow {
     private final StreamPosition creditThreshold;
-    private final boolean senderResends;
     private StreamPosition received = StreamPosition.START;
     private StreamPosition acknowledged = StreamPosition.START;
     private boolean isProbed;
     private boolean hasPendingCredit;
-    private long lostMessages;
     private long gapRound = StreamCredit.NO_GAP;
 
     /**
@@ -26,8 +24,7 @@ public final class ReceiveWindow {
      *
      * @param creditThreshold the amount of unacknowledged data at which credit is sent immediately
      */
-    public ReceiveWindow(StreamPosition creditThreshold, boolean senderResends) {
-        this.senderResends = senderResends;
+    public ReceiveWindow(StreamPosition creditThreshold) {
         this.creditThreshold = creditThreshold;
     }
 
@@ -42,13 +39,12 @@ public final class ReceiveWindow {
         if (!received.isAtMost(startPosition)) {
             return false;
         }
-        if (senderResends && !received.equals(startPosition)) {
+        if (!received.equals(startPosition)) {
             isProbed |= messages == 0 || round > gapRound;
             gapRound = Math.max(gapRound, round);
             return false;
         }
         gapRound = StreamCredit.NO_GAP;
-        lostMessages += startPosition.messages() - received.messages();
         received = messages == 0 ? startPosition : startPosition.plusBatch(messages, bytes);
         isProbed |= messages == 0;
         hasPendingCredit = true;
@@ -79,10 +75,5 @@ public final class ReceiveWindow {
     /** Returns whether a batch has not been acknowledged yet. */
     public boolean hasPendingCredit() {
         return hasPendingCredit;
-    }
-
-    /** Returns the number of messages that were lost for good so far. */
-    public long lostMessages() {
-        return lostMessages;
     }
 }

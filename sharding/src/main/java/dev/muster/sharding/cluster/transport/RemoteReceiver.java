@@ -18,8 +18,6 @@ final class RemoteReceiver {
     /** Null until the node has advertised its size limit. */
     private volatile @Nullable MessageLimit advertisedLimit;
 
-    private volatile boolean readsContexts;
-
     RemoteReceiver(StreamTransport transport, NodeId node) {
         this.transport = transport;
         this.node = node;
@@ -54,21 +52,6 @@ final class RemoteReceiver {
         if (delivery.request() instanceof EncodedValue encoded && !MessageLimit.fitsEveryNode(encoded.cbor())) {
             messageLimit().requireFits(delivery.label() + ": " + encoded.name(), encoded.cbor());
         }
-    }
-
-    /** Returns a request to its sender for a retry if the node would drop it for its context. */
-    boolean tryReturnForContext(RequestDelivery delivery) {
-        if (delivery.context().isEmpty() || readsContexts) {
-            return false;
-        }
-        readsContexts = transport.handler().readsRequestContexts(node);
-        if (!readsContexts) {
-            String text = delivery.label() + " cannot do this yet: " + node.address()
-                    + " runs a version of Muster that would lose the request context";
-            transport.replyExecutor().execute(() -> delivery.replyTo().requestRetry(delivery, text));
-            return true;
-        }
-        return false;
     }
 
     /** Fails a message that is too large or cannot be encoded. */

@@ -26,8 +26,8 @@ public record StreamBatch(
         long round)
         implements Envelope {
     /**
-     * A sender that resends lost batches uses sessions from this number on. Earlier releases count from 1, and treat
-     * the number as opaque. They never report a gap, so they never receive a round.
+     * Sessions start at this number. With a lower one, the previous release assumes that the sender cannot resend, and
+     * acknowledges lost batches.
      */
     static final long FIRST_RESENDING_SESSION = 1L << 40;
 

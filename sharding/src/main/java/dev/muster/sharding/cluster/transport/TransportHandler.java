@@ -54,11 +54,6 @@ public interface TransportHandler {
      */
     int maxMessageBytesOf(NodeId node);
 
-    /** Returns whether a node is known to read requests that have a context. Called from any thread. */
-    default boolean readsRequestContexts(NodeId node) {
-        return true;
-    }
-
     /** Returns whether this node hosts entities and has had a lease, but has none now. */
     default boolean hasLostLease() {
         return false;

@@ -7,13 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What may be stored, given the store and the releases that a rollback can bring back. */
 public interface ClusterFeatures {
-    String NO_CONTEXTS = "a member runs a version of Muster that would lose the request context";
-
-    /** Returns whether all members keep request contexts. An entity may move to any of them. */
-    default boolean supportsRequestContexts() {
-        return true;
-    }
-
     /** Returns whether trace contexts may be stored with outbox messages and reminders. */
     default boolean supportsStoredTraces() {
         return true;

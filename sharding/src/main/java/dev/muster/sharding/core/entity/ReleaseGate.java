@@ -36,11 +36,6 @@ public final class ReleaseGate {
      * @throws ReleaseMismatchException when the write has to wait until the rollout is over
      */
     static void checkRequests(EntityTypeContext typeContext, List<DeliveryEntry> requested) {
-        for (DeliveryEntry entry : requested) {
-            if (!entry.context().isEmpty() && !typeContext.features().supportsRequestContexts()) {
-                throw new ReleaseMismatchException(ClusterFeatures.NO_CONTEXTS);
-            }
-        }
         RolloutGuard rollout = typeContext.rollout();
         if (!rollout.hasOtherReleases()) {
             return;

@@ -71,10 +71,6 @@ public final class RequestAdmission {
             instance.storeDeliveryProgress(); // The receiver may be waiting to be erased, and will ask again.
             return;
         }
-        if (!delivery.context().isEmpty() && !typeContext.features().supportsRequestContexts()) {
-            RequestRejector.rejectUntilRolloutEnds(delivery, new ReleaseMismatchException(ClusterFeatures.NO_CONTEXTS));
-            return;
-        }
         String overloadReason = instance.behavior().overloadReason();
         if (overloadReason != null && delivery.key() == null) {
             rejectOverloaded(delivery, overloadReason);

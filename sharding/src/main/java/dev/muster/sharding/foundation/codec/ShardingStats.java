@@ -57,8 +57,6 @@ public final class ShardingStats implements Extension {
     public final LongAdder unsentRequests = new LongAdder();
     /** Replies that were dropped because the queue of a stream was full or its node was removed. */
     public final LongAdder unsentReplies = new LongAdder();
-    /** Requests and replies from an earlier release that were lost with a broken connection. */
-    public final LongAdder lostOnStreams = new LongAdder();
     /** Gauge of the bytes of large messages that have been received only in part. */
     public final LongAdder incompleteBytes = new LongAdder();
     /** Batches that were discarded because they were duplicates, or because an earlier one was missing. */

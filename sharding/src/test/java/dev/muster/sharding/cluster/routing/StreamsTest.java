@@ -110,7 +110,6 @@ class StreamsTest {
                 .hasSize(8)
                 .allSatisfy((id, numbers) -> assertThat(numbers).isEqualTo(all));
         assertThat(count).hasValue(8 * each);
-        assertThat(right.tallies.lostOnStreams.sum()).isZero();
         assertThat(left.deadLetters).isEmpty();
         assertThat(right.deadLetters).isEmpty();
     }

@@ -26,7 +26,7 @@ class FlowControlTest {
         PRODUCTION,
         /** A credit carries the amount consumed since the previous one, so that a lost one is never made up for. */
         CREDITS_DIFFERENCES,
-        /** The receiver acknowledges a gap, as it does for a sender of an earlier release. */
+        /** The receiver acknowledges a gap instead of reporting it. */
         ACKNOWLEDGES_GAPS
     }
 
@@ -75,7 +75,7 @@ class FlowControlTest {
     @CsvSource({"1, 50, 16", "8, 400, 32", "64, 3200, 256", "1, 32768, 512"})
     void a_fast_receiver_sends_few_credits_and_never_blocks_the_sender(int messages, int bytes, int returns) {
         SendWindow sender = new SendWindow(OutboundStream.WINDOW);
-        ReceiveWindow receiver = new ReceiveWindow(InboundStreamActor.CREDIT_THRESHOLD, true);
+        ReceiveWindow receiver = new ReceiveWindow(InboundStreamActor.CREDIT_THRESHOLD);
         List<StreamPosition> returned = new ArrayList<>();
 
         for (int batch = 0; batch < 1024; batch++) {
@@ -122,7 +122,7 @@ class FlowControlTest {
         LossyStream(long seed, Rule rule) {
             this.random = new SplittableRandom(seed);
             this.rule = rule;
-            this.returns = new ReceiveWindow(STEP, rule != Rule.ACKNOWLEDGES_GAPS);
+            this.returns = new ReceiveWindow(STEP);
         }
 
         void disturb() {
@@ -178,8 +178,9 @@ class FlowControlTest {
             if (!there.isEmpty()) {
                 Sent next = there.remove(nextThere);
                 SendWindow.Batch batch = next.batch();
+                boolean hidesGap = rule == Rule.ACKNOWLEDGES_GAPS && reached.isAtMost(batch.startPosition());
                 if (returns.onBatch(
-                        batch.startPosition(),
+                        hidesGap ? reached : batch.startPosition(),
                         batch.messageCount(),
                         batch.items().size(),
                         next.round())) {

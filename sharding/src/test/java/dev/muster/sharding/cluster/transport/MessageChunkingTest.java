@@ -31,7 +31,7 @@ class MessageChunkingTest {
     /** A bug injected into the stream, which the test must detect. */
     private enum Fault {
         NONE,
-        /** The receiver keeps its partial message after a batch was lost. */
+        /** The receiver accepts the batches behind a gap, so the lost ones are never resent. */
         GAP_IGNORED,
         /** The sender lets small messages overtake large ones to the same entity. */
         ORDER_IGNORED
@@ -103,7 +103,7 @@ class MessageChunkingTest {
         private SendSequencer order = new SendSequencer(MessageChunkingTest::isLarge, (request, sign) -> {});
         private int largeFrom;
         private StreamPosition sent = StreamPosition.START;
-        private ReceiveWindow window = new ReceiveWindow(StreamPosition.START, false);
+        private ReceiveWindow window = new ReceiveWindow(StreamPosition.START);
         private ChunkAssembler assembler = new ChunkAssembler();
         private int lastNumber;
         private int offered;
@@ -203,9 +203,13 @@ class MessageChunkingTest {
             return !content.isEmpty();
         }
 
+        /** Loses some batches, so that the next one arrives behind a gap. The sender then resends from the gap on. */
         private void lose() {
-            for (int count = 1 + random.nextInt(5); count > 0 && !network.isEmpty(); count--) {
-                network.remove(0);
+            int count = Math.min(1 + random.nextInt(5), network.size());
+            if (fault == Fault.GAP_IGNORED) {
+                network.subList(0, count).clear();
+            } else if (count < network.size()) {
+                network.add(0, network.get(count));
             }
         }
 
@@ -217,7 +221,7 @@ class MessageChunkingTest {
             order = new SendSequencer(MessageChunkingTest::isLarge, (request, sign) -> {});
             largeFrom = 0;
             sent = StreamPosition.START;
-            window = new ReceiveWindow(StreamPosition.START, false);
+            window = new ReceiveWindow(StreamPosition.START);
             assembler = new ChunkAssembler();
         }
 
@@ -226,13 +230,12 @@ class MessageChunkingTest {
                 return;
             }
             Sent batch = network.remove(0);
+            boolean isAccepted = fault == Fault.GAP_IGNORED
+                    ? delivered.stream().noneMatch(earlier -> earlier.before().equals(batch.before()))
+                    : window.onBatch(batch.before(), batch.content().size(), batch.bytes(), 0);
             delivered.add(batch);
-            long lostBefore = window.lostMessages();
-            if (!window.onBatch(batch.before(), batch.content().size(), batch.bytes(), 0)) {
+            if (!isAccepted) {
                 return;
-            }
-            if (window.lostMessages() > lostBefore && fault != Fault.GAP_IGNORED) {
-                assembler.reset();
             }
             for (Object part : batch.content()) {
                 if (part instanceof StreamItem.Request small) {
