@@ -65,7 +65,6 @@ final class ContextQueries {
                         new AddressedMessage(neighbor.node, new BatchQuery(neighbor.reports.startRound(), shards)));
                 queriedShards += shards.size();
                 neighbor.nextQueryNanos = nowNanos + intervalNanos;
-                neighbor.unansweredShards.or(neighbor.reports.shardsToQuery);
                 neighbor.reports.shardsToQuery.clear();
             }
         }
@@ -106,25 +105,6 @@ final class ContextQueries {
         batch.replies().stream().filter(ContextQueries::isOwn).forEach(reply -> record(nowNanos, from, reply));
     }
 
-    /**
-     * Handles the reply if it belongs to one of this class's queries. A member of the previous release answers a batch
-     * for its first shard only, and is then asked for the others one by one. That is repeated only when it has answered
-     * a later batch, and so has no such queries left in its queue.
-     */
-    void onReply(long nowNanos, Neighbor from, ContextReply reply, List<AddressedMessage> outgoing) {
-        if (!isOwn(reply)) {
-            return;
-        }
-        record(nowNanos, from, reply);
-        if (roundOf(reply.queryId()) > from.singleQueryRound) {
-            long round = from.reports.startRound();
-            from.singleQueryRound = round;
-            from.unansweredShards.stream()
-                    .forEach(shard -> outgoing.add(
-                            new AddressedMessage(from.node, new ContextQuery(queryId(round, shard), shard))));
-        }
-    }
-
     private static boolean isOwn(ContextReply reply) {
         return reply.queryId() < 0 && reply.queryId() >= MIN_QUERY_ID;
     }
@@ -135,7 +115,6 @@ final class ContextQueries {
         from.onContextReported(nowNanos, shard, round, reply.context());
         if (round != ContextReports.NO_ROUND) {
             from.reports.shardsToQuery.clear(shard);
-            from.unansweredShards.clear(shard);
             from.queue.setNeighborJoining(reply.isJoining());
             join.onContextReply(from.node, shard, reply);
         }

@@ -78,7 +78,7 @@ final class CrdtAntiEntropy {
             neighbor.summarySalt = random.nextInt(Summary.MIN_SALT, 2 * Summary.MIN_SALT);
             neighbor.summaryRound = neighbor.reports.startRound();
             long hash = neighbor.isPeer && !isRestoring ? hashOf(currentShards(), neighbor.summarySalt) : 0;
-            long departedHash = isRestoring ? 0 : agreement.departedHashFor(neighbor);
+            long departedHash = isRestoring ? 0 : agreement.departedHash();
             outgoing.add(new AddressedMessage(
                     neighbor.node, new Summary(neighbor.summarySalt, hash, departedHash, isInSync)));
         }
@@ -99,7 +99,6 @@ final class CrdtAntiEntropy {
 
     void onSummary(
             long nowNanos, Neighbor from, Summary summary, boolean isRestoring, List<AddressedMessage> outgoing) {
-        from.hasCurrentProtocol = summary.salt() >= Summary.MIN_SALT;
         boolean isAgreed = agreement.onHashReported(from, summary.departedHash());
         // The neighbor is waiting for this node's summary, which was lost or has not been sent yet.
         boolean isSummaryAwaited = isAgreed && !summary.isInSync() && !isRestoring;
@@ -162,10 +161,7 @@ final class CrdtAntiEntropy {
                     || from.queue.isTransferring(shardNumber)) {
                 continue;
             }
-            if (!from.hasCurrentProtocol) {
-                // The previous release learns this node's context, and compares digests, only through a fetch.
-                fetches.ask(from, shardNumber, outgoing);
-            } else if (areDigestsDue) {
+            if (areDigestsDue) {
                 from.nextDigestsNanos = nowNanos + INTERVALS_PER_DIGEST_CHECK * summaryIntervalNanos;
                 digests.start(nowNanos, from, shardNumber, shard.context(), outgoing);
             }

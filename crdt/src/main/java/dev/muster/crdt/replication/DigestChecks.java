@@ -121,16 +121,4 @@ final class DigestChecks {
         long replica = Collections.max(dots.replicas());
         return new Dot(replica, dots.last(replica));
     }
-
-    /** A member of the previous release cannot sweep, but returns those of the dots that are dead there. */
-    void onMismatch(Neighbor from, DigestMismatch mismatch, List<AddressedMessage> outgoing) {
-        if (from.hasCurrentProtocol) {
-            from.queue.addSweep(mismatch.shard());
-            return;
-        }
-        Shard shard = keyspace.shard(mismatch.shard());
-        for (CausalContext dots : shard.liveDotsIn(shard.context()).slices(maxRuns)) {
-            outgoing.add(new AddressedMessage(from.node, new ReplicationMessage.CheckDots(mismatch.shard(), dots)));
-        }
-    }
 }

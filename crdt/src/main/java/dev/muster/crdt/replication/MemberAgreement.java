@@ -10,7 +10,6 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -26,9 +25,8 @@ import org.jspecify.annotations.Nullable;
  * membership and the dots of departed replicas. Neither changes when members write or delete. Once all members are in
  * sync, no further writes of departed replicas can appear, because messages from non-members are rejected.
  *
- * <p>Members of the previous release also hash which of those writes are still live, so they get that <em>legacy
- * hash</em>. It changes with every deletion, so one match with such a member counts until the membership or the dots
- * change.
+ * <p>A member of the previous release may report a hash of another form until it has received this node's first
+ * summary. That counts as a mismatch, so summaries continue until the member reports the departed hash.
  *
  * <p>Not thread safe; only the replicator uses it.
  */
@@ -43,8 +41,6 @@ final class MemberAgreement {
     private final @Nullable Shard[] hashedVersions = new Shard[Key.SHARDS];
 
     private final long[] departedHashes = new long[Key.SHARDS];
-    /** Computed on demand, because it takes time linear in the live writes of departed replicas. */
-    private final @Nullable Long[] legacyHashes = new Long[Key.SHARDS];
 
     private long membersHash;
     private boolean hasMembership;
@@ -109,48 +105,26 @@ final class MemberAgreement {
             Shard shard = keyspace.shard(shardNumber);
             if (shard != hashedVersions[shardNumber]) {
                 hashedVersions[shardNumber] = shard;
-                departedHashes[shardNumber] = hashOf(shardNumber, shard, 0);
-                legacyHashes[shardNumber] = null;
+                departedHashes[shardNumber] = hashOf(shardNumber, shard);
             }
             sum += departedHashes[shardNumber];
         }
         return sum;
     }
 
-    private long legacyHash() {
-        departedHash(); // Discards the hashes of the shards that have changed.
-        long sum = membersHash;
-        for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
-            Long hash = legacyHashes[shardNumber];
-            if (hash == null) {
-                Shard shard = Objects.requireNonNull(hashedVersions[shardNumber]);
-                long[] liveWritesHash = {0};
-                shard.forEachOwnedWrite(departedDots(shard), write -> liveWritesHash[0] += write.hash());
-                hash = hashOf(shardNumber, shard, liveWritesHash[0]);
-                legacyHashes[shardNumber] = hash;
-            }
-            sum += hash;
-        }
-        return sum;
-    }
-
-    private long hashOf(int shardNumber, Shard shard, long liveWritesHash) {
+    /** The trailing 0 is part of the hash that the previous release compares. */
+    private long hashOf(int shardNumber, Shard shard) {
         CausalContext departed = departedDots(shard);
-        return departed.isEmpty() ? 0 : Fingerprint.of(shardNumber, departed.fingerprint(membersHash), liveWritesHash);
-    }
-
-    /** Returns the departed hash in the form that the neighbor is known to compare. */
-    long departedHashFor(Neighbor neighbor) {
-        return neighbor.hasCurrentProtocol ? departedHash() : legacyHash();
+        return departed.isEmpty() ? 0 : Fingerprint.of(shardNumber, departed.fingerprint(membersHash), 0);
     }
 
     /** Records the departed hash of a summary, and returns whether it matches this node's. */
     boolean onHashReported(Neighbor from, long hash) {
         from.reportedDepartedHash = hash;
-        boolean isMatch = hash == departedHash() || hash == legacyHash();
+        boolean isMatch = hash == departedHash();
         if (isMatch) {
             markInSync(from);
-        } else if (from.hasCurrentProtocol) {
+        } else {
             from.agreedDepartedHash = null;
         }
         return isMatch;
@@ -169,8 +143,7 @@ final class MemberAgreement {
         if (isEqual(neighbor.agreedDepartedHash, departedHash())) {
             return true;
         }
-        boolean isMatch = neighbor.reportedDepartedHash != null
-                && isEqual(neighbor.reportedDepartedHash, departedHashFor(neighbor));
+        boolean isMatch = isEqual(neighbor.reportedDepartedHash, departedHash());
         if (isMatch) {
             markInSync(neighbor);
         }
@@ -214,8 +187,7 @@ final class MemberAgreement {
     boolean verifyOrQuery(int shard) {
         boolean isVerified = confirmOrQuery(shard, CausalContext.EMPTY);
         for (Neighbor neighbor : neighbors.values()) {
-            // With a member of the previous release, the legacy hash has shown it.
-            if (neighbor.hasCurrentProtocol && !neighbor.verifiedShards.get(shard)) {
+            if (!neighbor.verifiedShards.get(shard)) {
                 neighbor.shardsToVerify.set(shard);
                 isVerified = false;
             }

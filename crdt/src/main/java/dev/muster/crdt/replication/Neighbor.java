@@ -17,20 +17,11 @@ final class Neighbor {
     boolean isUnreachable;
     boolean isLeaving;
 
-    /** Whether a summary has shown that the neighbor understands the messages that the previous release lacks. */
-    boolean hasCurrentProtocol;
-
     /** When the neighbor last sent data that it had reported and this node lacked. */
     long lastDeliveryNanos;
 
     /** The earliest time for the next context queries. */
     long nextQueryNanos;
-
-    /** The shards that have been queried since their last reply; see {@link ContextQueries}. */
-    final BitSet unansweredShards = new BitSet(0);
-
-    /** The last round in which those shards were queried one by one. */
-    long singleQueryRound = ContextReports.NO_ROUND;
 
     /** When the next summary is due. */
     long nextSummaryNanos;

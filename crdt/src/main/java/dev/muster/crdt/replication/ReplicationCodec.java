@@ -31,7 +31,7 @@ final class ReplicationCodec {
     /** The minimum encoded size of one reply in a batch. */
     private static final int MIN_REPLY_BYTES = 4;
 
-    /** The previous release adds a depth and this many numbers to a mismatch: a path and the digests of its trie. */
+    /** The previous release expects a varint and this many numbers after a mismatch, and ignores their values. */
     private static final int MISMATCH_PADDING_LONGS = 17;
 
     private static final int DELTAS = 1;
@@ -131,7 +131,7 @@ final class ReplicationCodec {
             writer.writeVarint(CONTEXT_REPLY).writeVarint(reply.queryId());
             DeltaFormat.write(writer, senderUid, reply.context());
             if (reply.isJoining()) {
-                writer.writeVarint(1); // The previous release ignores trailing bytes.
+                writer.writeVarint(1);
             }
         } else if (message instanceof ReplicationMessage.BatchQuery query) {
             int first = query.shards().get(0);
@@ -139,7 +139,7 @@ final class ReplicationCodec {
                     writer,
                     senderUid,
                     new ReplicationMessage.ContextQuery(ContextQueries.queryId(query.round(), first), first));
-            writer.writeVarint(query.shards().size() - 1L); // These are trailing bytes to the previous release.
+            writer.writeVarint(query.shards().size() - 1L);
             query.shards().stream().skip(1).forEach(writer::writeVarint);
         } else if (message instanceof ReplicationMessage.BatchReply batch) {
             writer.writeVarint(BATCH_REPLY).writeVarint(batch.replies().size());

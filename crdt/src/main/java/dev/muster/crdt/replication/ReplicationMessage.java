@@ -54,8 +54,8 @@ public sealed interface ReplicationMessage {
      */
     record Summary(long salt, long hash, long departedHash, boolean isInSync) implements ReplicationMessage {
         /**
-         * The salts of the previous release are lower, which shows that it lacks {@link DigestQuery} and
-         * {@link CancelFetch}.
+         * The previous release takes a lower salt to mean that the sender lacks {@link DigestQuery} and
+         * {@link CancelFetch}, and compares another form of the departed hash.
          */
         static final int MIN_SALT = 1 << 14;
     }
@@ -122,10 +122,10 @@ public sealed interface ReplicationMessage {
     }
 
     /**
-     * Asks a member of the previous release for those of these writes, which are live on the sender, that it has
-     * replaced.
+     * Is decoded and ignored. A member of the previous release answers a {@link DigestMismatch} with it if it has not
+     * received a summary from this node yet.
      *
-     * @param dots the dots of the writes
+     * @param dots the dots of the writes that are live on the sender
      */
     record CheckDots(int shard, CausalContext dots) implements ReplicationMessage {
         public CheckDots {
@@ -152,8 +152,8 @@ public sealed interface ReplicationMessage {
     record ContextReply(long queryId, CausalContext context, boolean isJoining) implements ReplicationMessage {}
 
     /**
-     * Requests the receiver's causal contexts for several shards. A member of the previous release reads it as a
-     * {@link ContextQuery} for the first one.
+     * Requests the receiver's causal contexts for several shards. It is encoded as a {@link ContextQuery} for the first
+     * one, followed by the others.
      *
      * @param round determines the IDs of the replies; see {@link ContextQueries}
      */

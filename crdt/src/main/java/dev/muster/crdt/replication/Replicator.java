@@ -438,7 +438,6 @@ public final class Replicator {
             queries.onBatchReply(nowNanos, neighbor, batch);
         } else if (message instanceof ReplicationMessage.ContextReply reply) {
             quorumRequests.onContextReply(nowNanos, neighbor, reply, outgoing);
-            queries.onReply(nowNanos, neighbor, reply, outgoing);
             durableWriter.onContextReply(from, reply);
         } else if (message instanceof ReplicationMessage.PersistRequest persistRequest) {
             durableWriter.onPersistRequest(from, persistRequest);
@@ -453,7 +452,7 @@ public final class Replicator {
         return outgoing;
     }
 
-    /** Ignores {@link ReplicationMessage.CheckDots}, which only members of the previous release are sent. */
+    /** Ignores {@link ReplicationMessage.CheckDots}, as the previous release does. */
     private void onRepairMessage(
             long nowNanos, Neighbor from, ReplicationMessage message, List<AddressedMessage> outgoing) {
         if (message instanceof ReplicationMessage.Summary summary) {
@@ -470,7 +469,7 @@ public final class Replicator {
         } else if (message instanceof ReplicationMessage.DigestReply reply) {
             digests.onReply(nowNanos, from, reply, outgoing);
         } else if (message instanceof ReplicationMessage.DigestMismatch mismatch) {
-            digests.onMismatch(from, mismatch, outgoing);
+            from.queue.addSweep(mismatch.shard());
         }
     }
 

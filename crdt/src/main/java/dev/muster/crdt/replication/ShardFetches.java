@@ -92,7 +92,7 @@ final class ShardFetches {
                         .min(Comparator.comparingLong(candidate -> nowNanos - candidate.lastDeliveryNanos))
                         .orElseThrow()
                 : candidates.get((isRepeated ? index : index + 1) % candidates.size());
-        if (fetch != null && !fetch.source.equals(source) && fetch.source.hasCurrentProtocol) {
+        if (fetch != null && !fetch.source.equals(source)) {
             outgoing.add(new AddressedMessage(fetch.source.node, new ReplicationMessage.CancelFetch(shard)));
         }
         int attempt = fetch == null ? 1 : fetch.attempt + 1;
@@ -135,7 +135,7 @@ final class ShardFetches {
     }
 
     /** Sends the whole context, in several messages if necessary, so that the source repeats nothing. */
-    void ask(Neighbor source, int shardNumber, List<AddressedMessage> outgoing) {
+    private void ask(Neighbor source, int shardNumber, List<AddressedMessage> outgoing) {
         Shard shard = keyspace.shard(shardNumber);
         CausalContext head = shard.context().head(maxRuns);
         outgoing.add(new AddressedMessage(

@@ -136,7 +136,7 @@ class ReplicationCodecTest {
     }
 
     @Test
-    void a_batch_query_begins_with_the_query_that_the_previous_release_answers() {
+    void a_batch_query_begins_with_the_query_for_its_first_shard() {
         byte[] batch = ReplicationCodec.encode(new Envelope(A, B, new ReplicationMessage.BatchQuery(7, List.of(3, 4))));
 
         assertThat(batch)
@@ -163,7 +163,7 @@ class ReplicationCodecTest {
     }
 
     @Test
-    void the_digests_of_the_previous_release_are_read_as_a_mismatch() {
+    void the_padding_of_a_mismatch_is_ignored() {
         FrameWriter frame = new FrameWriter(2).writeFixed64(A).writeFixed64(B).writeVarint(6);
         frame.writeVarint(3).writeVarint(2).writeFixed64(0x45L << 56);
         Collections.nCopies(16, -1L).forEach(frame::writeFixed64);

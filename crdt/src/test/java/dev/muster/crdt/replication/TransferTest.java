@@ -95,18 +95,6 @@ class TransferTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 1000})
-    void a_join_asks_members_of_the_previous_release_for_each_shard_once(int delayMillis) {
-        cluster.receiving = (at, message) -> message instanceof BatchQuery batch
-                ? new ContextQuery(
-                        ContextQueries.queryId(batch.round(), batch.shards().get(0)),
-                        batch.shards().get(0))
-                : message;
-
-        assertThat(countQueriesOfJoin(Duration.ofMillis(delayMillis))).isLessThan(9 * (Key.SHARDS + 30));
-    }
-
-    @ParameterizedTest
     @ValueSource(longs = {200_000, 10_000_000})
     void a_set_with_holes_arrives_once_even_if_that_takes_longer_than_the_timeout(long bytesPerSecond) {
         startWithHoles(2, bytesPerSecond);
