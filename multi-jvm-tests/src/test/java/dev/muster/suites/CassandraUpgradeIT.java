@@ -48,12 +48,14 @@ class CassandraUpgradeIT {
         OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
         FormerMuster.unpack(FormerMuster.OLDEST);
         FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
+        FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
         Views.clear("cassandra_rolled", "cassandra_killed");
         Files.deleteIfExists(KEYSPACE_CREATED);
         // A rerun must not find the data of the failed attempt.
         try (CqlSession session = OnCassandra.connect()) {
-            for (String keyspace : List.of("from_oldest", "from_latest", "work_killed", "work_rolled")) {
+            for (String keyspace :
+                    List.of("from_oldest", "from_latest", "from_schedules", "work_killed", "work_rolled")) {
                 session.execute(SimpleStatement.newInstance("DROP KEYSPACE IF EXISTS " + keyspace)
                         .setTimeout(Cluster.PATIENCE));
             }
@@ -84,6 +86,17 @@ class CassandraUpgradeIT {
             release = FormerMuster.WITH_WORKFLOWS,
             jvmFlags = KEYSPACE + "from_latest")
     void reads_all_data_in_a_keyspace_of_the_release_with_workflows(Cluster cluster) throws IOException {
+        requireOpensWhole(cluster);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 1,
+            entities = Ledger.class,
+            setup = Ledgers.class,
+            release = FormerMuster.WITH_SCHEDULES,
+            jvmFlags = KEYSPACE + "from_schedules")
+    void reads_all_data_in_a_keyspace_of_the_release_with_schedules(Cluster cluster) throws IOException {
         requireOpensWhole(cluster);
     }
 

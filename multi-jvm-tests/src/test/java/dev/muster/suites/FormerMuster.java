@@ -36,8 +36,11 @@ final class FormerMuster {
     /** Also has views, rate limits and erasure jobs. */
     static final String WITH_VIEWS = "target/releases/b0dbc0ff";
 
+    /** Also has schedules, expiring keys and hand-overs, but neither request contexts nor placement keys. */
+    static final String WITH_SCHEDULES = "target/releases/d7d4f6ee";
+
     /** The only release whose nodes can serve beside current ones. */
-    static final String PREVIOUS = "target/releases/d7d4f6ee";
+    static final String PREVIOUS = "target/releases/846288a6";
 
     /** A commit never changes, so all checkouts share its jar, like those of their dependencies. */
     private static final Path CACHE = Path.of(System.getProperty("user.home"), ".m2", "muster-releases");

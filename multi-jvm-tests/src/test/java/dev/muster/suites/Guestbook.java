@@ -28,8 +28,6 @@ final class Guestbook extends EventSourcedEntity<Guestbook, Guestbook.Lines, Gue
 
     record Read() implements Request<Guestbook, List<String>> {}
 
-    record WhoAmI() implements Request<Guestbook, String> {}
-
     static final class Setup implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {
@@ -76,7 +74,6 @@ final class Guestbook extends EventSourcedEntity<Guestbook, Guestbook.Lines, Gue
                         .remind("sign", Duration.ofSeconds(1), new SignLater("reminder"))
                         .thenDone());
         on(Read.class, read -> reply(state().all()));
-        on(WhoAmI.class, query -> reply(RequestUsers.current()));
     }
 
     private static Signed signed(String text) {

@@ -1,11 +1,9 @@
 package dev.muster.suites;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.persistence.ctl.ReshardCommand;
 import dev.muster.runtime.Node;
-import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
@@ -28,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Placement keys beside the previous release of Muster, which ignores the annotation. */
+/** Placement keys in a rolling upgrade of Muster, and after going back to a release that ignores the annotation. */
 @Tag("slow")
 class PlacementKeyUpgradeIT {
     private static final int SHARDS = 16;
@@ -103,16 +101,6 @@ class PlacementKeyUpgradeIT {
         }
     }
 
-    static final class SensorsAfterFirstNode implements NodeSetup {
-        @Override
-        public void prepare(String name, Node.Builder node) {
-            node.shards(SHARDS).entity(Lobby.class, Lobby::new, PATIENT);
-            if (!name.equals("n1")) {
-                node.entity(Sensor.class, Sensor::new, PATIENT);
-            }
-        }
-    }
-
     static final class Sensors implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {
@@ -132,6 +120,7 @@ class PlacementKeyUpgradeIT {
 
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
+        FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -141,38 +130,22 @@ class PlacementKeyUpgradeIT {
             setup = Group.class,
             release = FormerMuster.PREVIOUS,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void a_group_comes_together_once_the_oldest_member_is_upgraded(Cluster cluster) {
+    void a_group_is_together_during_and_after_a_rolling_upgrade(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode upgraded = cluster.node("n2");
         UpgradeInFlightIT.replace(cluster, upgraded, Release.present());
-        cluster.await(
-                "both releases own gateways and lobbies",
-                Cluster.PATIENCE,
-                () -> Set.copyOf(locateGateways(upgraded)).size() == 2
-                        && Set.copyOf(locateLobbies(upgraded)).size() == 2);
+        awaitGroupsOnTwoNodes(cluster, upgraded);
 
         UpgradeInFlightIT.replace(cluster, cluster.node("n1"), Release.present());
 
-        cluster.await("each lobby is beside its gateway, on two nodes", Cluster.PATIENCE, () -> {
-            List<Long> gateways = locateGateways(upgraded);
-            return Set.copyOf(gateways).size() == 2 && gateways.equals(locateLobbies(upgraded));
-        });
+        awaitGroupsOnTwoNodes(cluster, upgraded);
     }
 
-    @Test
-    @ClusterTest(
-            nodes = 1,
-            setup = SensorsAfterFirstNode.class,
-            release = FormerMuster.PREVIOUS,
-            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void a_type_that_stores_nothing_cannot_have_a_separator_under_an_old_coordinator(Cluster cluster) {
-        cluster.awaitAllUp();
-
-        assertThatThrownBy(() -> cluster.start(Release.present()))
-                .hasStackTraceContaining("Sensor, which stores nothing, cannot have a separator yet");
-
-        assertThat(locateLobbies(cluster.node("n1")))
-                .containsOnly(cluster.node("n1").pid());
+    private static void awaitGroupsOnTwoNodes(Cluster cluster, ClusterNode caller) {
+        cluster.await("each lobby is beside its gateway, on two nodes", Cluster.PATIENCE, () -> {
+            List<Long> gateways = locateGateways(caller);
+            return Set.copyOf(gateways).size() == 2 && gateways.equals(locateLobbies(caller));
+        });
     }
 
     @Test
@@ -180,27 +153,15 @@ class PlacementKeyUpgradeIT {
             nodes = 1,
             setup = Sensors.class,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void an_old_node_runs_no_entity_of_a_type_with_a_separator_that_stores_nothing(Cluster cluster) {
-        ClusterNode current = cluster.node("n1");
-        ClusterNode old = cluster.start(previous());
+    void the_previous_release_shares_a_type_with_a_separator_that_stores_nothing(Cluster cluster) {
+        ClusterNode previous = cluster.start(Release.of(Path.of(FormerMuster.PREVIOUS)));
         cluster.awaitAllUp();
 
-        current.run(node ->
-                SITES.forEach(site -> node.entity(Sensor.class, site + "/1").await(new Sensor.Read())));
-        List<Boolean> timedOut = old.call(node -> SITES.stream()
-                .map(site -> node.entity(Sensor.class, site + "/2")
-                        .ask(new Sensor.Read(), Duration.ofSeconds(8))
-                        .handle((reply, failure) -> failure instanceof AskTimeout
-                                || (failure != null && failure.getCause() instanceof AskTimeout))
-                        .toCompletableFuture())
-                .toList()
-                .stream()
-                .map(outcome -> outcome.join())
-                .toList());
-
-        assertThat(timedOut).containsOnly(true);
-        assertThat(old.<Integer>call(node -> STARTED_SENSORS.size())).isZero();
-        assertThat(current.<Integer>call(node -> STARTED_SENSORS.size())).isEqualTo(SITES.size());
+        cluster.await("both releases run sensors", Cluster.PATIENCE, () -> {
+            previous.run(node ->
+                    SITES.forEach(site -> node.entity(Sensor.class, site + "/1").await(new Sensor.Read())));
+            return cluster.nodes().stream().noneMatch(host -> host.<Boolean>call(node -> STARTED_SENSORS.isEmpty()));
+        });
     }
 
     @Test
@@ -215,11 +176,11 @@ class PlacementKeyUpgradeIT {
         cluster.awaitAllUp();
         host.run(node ->
                 SITES.forEach(site -> node.entity(Alarm.class, site + "/1").await(new Alarm.Arm())));
-        UpgradeInFlightIT.replace(cluster, lacksAlarms, previous());
         lacksAlarms.stop();
         host.stop();
 
-        assertThatThrownBy(() -> host.restart(previous())).hasStackTraceContaining("muster.shards = +" + SHARDS);
+        Release old = Release.of(Path.of(FormerMuster.WITH_SCHEDULES));
+        assertThatThrownBy(() -> host.restart(old)).hasStackTraceContaining("muster.shards = +" + SHARDS);
 
         String data = cluster.folder().resolve("data").toString();
         ReshardCommand.run(List.of("test", "" + SHARDS, "--separator", "Alarm=", "--apply", "--data", data), Map.of());
@@ -229,10 +190,6 @@ class PlacementKeyUpgradeIT {
                 "all reminders have run",
                 Cluster.PATIENCE,
                 () -> host.<Integer>call(node -> RUNG_ALARMS.size()) == SITES.size());
-    }
-
-    private static Release previous() {
-        return Release.of(Path.of(FormerMuster.PREVIOUS));
     }
 
     private static List<Long> locateGateways(ClusterNode caller) {

@@ -12,18 +12,15 @@ import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.Release;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Request contexts beside the previous release of Muster, which has none. */
+/** Request contexts beside the previous release of Muster, and after going back to a release that has none. */
 @Tag("slow")
 class RequestContextUpgradeIT {
     private static final List<String> IDS =
@@ -32,11 +29,9 @@ class RequestContextUpgradeIT {
     /** The larger tour has a patch log. */
     private static final List<Integer> TOURS = List.of(2, 20);
 
-    /** The replies to the asks that this JVM's node has sent with a context. */
-    private static final List<CompletableFuture<String>> REPLIES = new CopyOnWriteArrayList<>();
-
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
+        FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -46,42 +41,26 @@ class RequestContextUpgradeIT {
             setup = Guestbook.Setup.class,
             release = FormerMuster.PREVIOUS,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void a_request_with_a_context_waits_until_the_last_old_node_is_replaced(Cluster cluster) {
+    void both_releases_keep_the_contexts_of_each_other(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode upgraded = cluster.node("n2");
         UpgradeInFlightIT.replace(cluster, upgraded, Release.present());
-        cluster.await(
-                "both releases own entities",
-                Cluster.PATIENCE,
-                () -> upgraded.<List<String>>call(node -> IDS.stream()
-                                .map(id -> node.entity(Guestbook.class, id).await(new Guestbook.WhoAmI()))
-                                .toList())
-                        .containsAll(List.of(RequestUsers.NOBODY, RequestUsers.UNSUPPORTED)));
 
-        upgraded.run(node -> IDS.forEach(id -> {
-            EntityRef<Guestbook> book = RequestUsers.as("ann", node.entity(Guestbook.class, id));
-            Duration timeout = Duration.ofMinutes(10);
-            REPLIES.add(book.ask(new Guestbook.Sign("ask"), timeout).toCompletableFuture());
-            REPLIES.add(
-                    book.once("key").ask(new Guestbook.Sign("once"), timeout).toCompletableFuture());
-        }));
-        cluster.during(
-                "only requests without a context are served",
-                Duration.ofSeconds(5),
-                () -> cluster.nodes().stream().allMatch(node -> read(node, IDS).isEmpty())
-                        && upgraded.<Boolean>call(node -> REPLIES.stream().noneMatch(CompletableFuture::isDone)));
-        UpgradeInFlightIT.replace(cluster, cluster.node("n1"), Release.present());
+        for (ClusterNode caller : cluster.nodes()) {
+            String key = caller.name();
+            caller.run(node -> IDS.forEach(id -> {
+                EntityRef<Guestbook> book = RequestUsers.as("ann", node.entity(Guestbook.class, id));
+                book.await(new Guestbook.Sign("ask"));
+                book.once(key).await(new Guestbook.Sign("once"));
+            }));
+        }
 
-        assertThat(upgraded.<List<String>>call(
-                        node -> REPLIES.stream().map(CompletableFuture::join).toList()))
-                .hasSize(2 * IDS.size())
-                .containsOnly("ann");
-        assertThat(read(upgraded, IDS)).hasSize(2 * IDS.size()).containsOnly("ask:ann", "once:ann");
+        assertThat(read(upgraded, IDS)).hasSize(4 * IDS.size()).containsOnly("ask:ann", "once:ann");
     }
 
     @Test
-    @ClusterTest(nodes = 1, setup = Guestbook.Setup.class, release = FormerMuster.PREVIOUS)
-    void the_previous_release_opens_what_was_stored_with_contexts(Cluster cluster) {
+    @ClusterTest(nodes = 1, setup = Guestbook.Setup.class, release = FormerMuster.WITH_SCHEDULES)
+    void a_release_without_contexts_opens_what_was_stored_with_contexts(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode only = cluster.node("n1");
         UpgradeInFlightIT.replace(cluster, only, Release.present());
@@ -97,7 +76,7 @@ class RequestContextUpgradeIT {
                 Cluster.PATIENCE,
                 () -> read(only, List.of("tour-of-2", "tour-of-20")).size() == 20);
 
-        UpgradeInFlightIT.replace(cluster, only, Release.of(Path.of(FormerMuster.PREVIOUS)));
+        UpgradeInFlightIT.replace(cluster, only, Release.of(Path.of(FormerMuster.WITH_SCHEDULES)));
         only.run(node -> Gate.open());
 
         List<String> waiting = List.of("guest", "alarm", "last-of-2", "last-of-20");

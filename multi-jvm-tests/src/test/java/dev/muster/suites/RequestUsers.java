@@ -4,7 +4,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.RequestContext;
 
-/** Keeps the API of request contexts out of classes that the previous release of Muster loads too. */
+/** Keeps the API of request contexts out of classes that {@link FormerMuster#WITH_SCHEDULES} loads too. */
 final class RequestUsers {
     static final String KEY = "user";
     static final String NOBODY = "nobody";

@@ -23,6 +23,7 @@ class TooOldReleaseIT {
         FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
         FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
         FormerMuster.unpack(FormerMuster.WITH_VIEWS);
+        FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -51,10 +52,16 @@ class TooOldReleaseIT {
     }
 
     @Test
+    @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.WITH_SCHEDULES)
+    void the_release_with_schedules_needs_a_full_stop(Cluster cluster) {
+        requireFullStop(cluster);
+    }
+
+    @Test
     @ClusterTest(
             nodes = 3,
             entities = Counter.class,
-            release = FormerMuster.WITH_VIEWS,
+            release = FormerMuster.WITH_SCHEDULES,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void a_node_joins_only_when_the_last_member_has_reached_the_previous_release(Cluster cluster) {
         Release previous = Release.of(Path.of(FormerMuster.PREVIOUS));

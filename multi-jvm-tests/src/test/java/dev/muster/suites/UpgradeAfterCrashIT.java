@@ -39,6 +39,7 @@ class UpgradeAfterCrashIT {
         FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
         FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
         FormerMuster.unpack(FormerMuster.WITH_VIEWS);
+        FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -74,6 +75,12 @@ class UpgradeAfterCrashIT {
         @Test
         @ClusterTest(nodes = 3, entities = Counter.class, setup = Setup.class, release = FormerMuster.WITH_VIEWS)
         default void the_store_of_the_release_with_views_opens_at_a_new_address(Cluster cluster) {
+            requireRecovered(cluster, () -> cluster.start(Release.present()));
+        }
+
+        @Test
+        @ClusterTest(nodes = 3, entities = Counter.class, setup = Setup.class, release = FormerMuster.WITH_SCHEDULES)
+        default void the_store_of_the_release_with_schedules_opens_at_a_new_address(Cluster cluster) {
             requireRecovered(cluster, () -> cluster.start(Release.present()));
         }
 

@@ -147,8 +147,9 @@ class UpgradeInFlightIT {
     interface FromAnOlderStore {
         @BeforeAll
         static void prepareOlderRelease() throws IOException, InterruptedException, SQLException {
-            Views.clear("killed_older");
+            Views.clear("killed_older", "killed_schedules");
             FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
+            FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
         }
 
         @Test
@@ -158,6 +159,16 @@ class UpgradeInFlightIT {
                 release = FormerMuster.WITH_POSTGRESQL,
                 jvmFlags = VIEWS + "killed_older")
         default void work_in_flight_finishes_once_from_the_store_of_an_older_killed_cluster(Cluster cluster) {
+            requireFinishedAfterKill(cluster, Repeats.NONE);
+        }
+
+        @Test
+        @ClusterTest(
+                nodes = 1,
+                setup = WorkInFlight.Setup.class,
+                release = FormerMuster.WITH_SCHEDULES,
+                jvmFlags = VIEWS + "killed_schedules")
+        default void work_in_flight_finishes_once_from_the_store_of_the_killed_release_with_schedules(Cluster cluster) {
             requireFinishedAfterKill(cluster, Repeats.NONE);
         }
     }

@@ -12,7 +12,7 @@ final class PeerConnections {
     final Connection control;
     final Connection messages;
 
-    /** A peer that sends no stamps, such as an earlier release, acknowledges nothing. */
+    /** A peer that sends no stamps acknowledges nothing. */
     volatile boolean sendsStamps;
     /** Whether the peer has answered a request since the monitor's last tick. */
     final AtomicBoolean hasAnswered = new AtomicBoolean();

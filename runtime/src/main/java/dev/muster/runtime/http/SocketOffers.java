@@ -77,8 +77,8 @@ final class SocketOffers {
     /**
      * Returns the request that a message stands for, or an empty value if the page must use HTTP.
      *
-     * <p>A message without a ticket is a call, or a stream that a node of an earlier release has offered. It has the
-     * headers of the handshake, so it is refused if the page has seen other cookies since then.
+     * <p>A message without a ticket is a call. It has the headers of the handshake, so it is refused if the page has
+     * seen other cookies since then.
      */
     CompletionStage<Optional<RequestHead>> resolve(SocketMessage message, RequestHead handshake) {
         String ticket = message.headers().getOrDefault(SocketTickets.HEADER, "");

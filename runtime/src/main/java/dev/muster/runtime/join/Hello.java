@@ -12,7 +12,7 @@ import org.apache.pekko.actor.DeadLetterSuppression;
  */
 public sealed interface Hello extends DeadLetterSuppression {
     /** Increases with each release, even if the frames do not change, so that {@link UpgradeGuard} can compare it. */
-    int VERSION = 3;
+    int VERSION = 4;
 
     /**
      * Requests a node's identity and settings.

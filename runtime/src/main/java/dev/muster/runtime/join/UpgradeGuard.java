@@ -1,9 +1,9 @@
 package dev.muster.runtime.join;
 
-import dev.muster.crdt.replication.MemberCapabilities;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.store.CommitNoticeActor;
+import dev.muster.sharding.cluster.release.MessageRoles;
 import java.util.List;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorSystem;
@@ -22,17 +22,17 @@ import org.slf4j.Logger;
  * <p>Before a join, the {@link JoinHandshake} compares the version of the handshake, on either side. That misses a
  * member that does not answer, and a node that joins through a member of the previous release, so the roles are checked
  * as well: a starting node fails if an old member is up, and a running node makes an old member leave. The previous
- * release is the first with {@link MemberCapabilities#CARETAKER_ROLE}, which it advertises in every configuration.
+ * release is the first with {@link MessageRoles#CONTEXT_ROLE}, which it advertises in every configuration.
  */
 public final class UpgradeGuard extends AbstractActor {
-    /** Members of the previous release take a node that lacks these roles for one that is too old. */
+    /** A node of Preview 5 that joins through the previous release would take members without these roles as too old. */
     public static final List<String> ROLES = List.of(CommitNoticeActor.ROLE);
 
     static final String NAME = "muster-upgrade-guard";
 
     private static final Logger LOG = OneLineLogger.of(UpgradeGuard.class);
-    private static final String PREVIOUS_RELEASE = "d7d4f6ee";
-    private static final int PREVIOUS_HELLO_VERSION = 2;
+    private static final String PREVIOUS_RELEASE = "846288a6";
+    private static final int PREVIOUS_HELLO_VERSION = 3;
 
     private final Cluster cluster = Cluster.get(getContext().getSystem());
 
@@ -58,7 +58,7 @@ public final class UpgradeGuard extends AbstractActor {
     }
 
     private static boolean isTooOld(Member member) {
-        return !member.hasRole(MemberCapabilities.CARETAKER_ROLE);
+        return !member.hasRole(MessageRoles.CONTEXT_ROLE);
     }
 
     static String describeTooOld(String node) {

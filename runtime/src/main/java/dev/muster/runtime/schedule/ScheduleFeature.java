@@ -149,7 +149,7 @@ public final class ScheduleFeature implements NodeFeature, SuspendedSenders {
         }
     }
 
-    /** A poll activates any entity without running a handler, even on earlier releases. Its answer does not matter. */
+    /** A poll activates any entity without running a handler. Its answer does not matter. */
     private static <E extends Entity<E>> void keepActive(ScheduleDriver.Host host, Singleton<E> singleton) {
         host.platform()
                 .scheduleAsHeartbeat(() -> host.timer().accept(POLL_INTERVAL, () -> keepActive(host, singleton)));

@@ -16,10 +16,10 @@ import org.apache.pekko.cluster.MemberStatus;
 
 /** Exchanges {@link CommitNotices} with the other members. A cluster that stores no events sends nothing. */
 public final class CommitNoticeActor extends AbstractActor {
-    /** The previous release makes a member leave if it lacks this role. */
+    /** Preview 5, which can be a member for a moment, makes a member leave if it lacks this role. */
     public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "commit-notices";
 
-    /** The previous release refuses a node that has no actor of this name. */
+    /** The name is part of the actor path that other nodes send to, so it must not change. */
     private static final String NAME = "muster-commit-notices";
 
     /** A notice has no content, and Pekko serializes a string by itself. */

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.crdt.replication.MemberCapabilities;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.SharedNode;
 import dev.muster.runtime.StartFailure;
@@ -34,15 +35,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A node with the first version of the handshake, or without the role of a caretaker, stands in for one that is too
+ * A node with an old version of the handshake, or without the role for request contexts, stands in for one that is too
  * old.
  */
 @Tag("real-time")
 class UpgradeGuardTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final String HELLO_ACTOR = "muster-hello";
-    private static final int OLD_VERSION = 1;
-    private static final int PREVIOUS_VERSION = 2;
+    private static final int OLD_VERSION = 2;
+    private static final int PREVIOUS_VERSION = 3;
 
     @RegisterExtension
     static final SharedNode MEMBER = new SharedNode(UpgradeGuardTest::builder);
@@ -70,7 +71,7 @@ class UpgradeGuardTest {
                 .isInstanceOf(StartFailure.class)
                 .hasMessage("member " + address + " runs a version of Muster that is too old for a rolling upgrade to"
                         + " this one; either stop all old nodes before you start this version, or first upgrade them"
-                        + " to the release d7d4f6ee");
+                        + " to the release 846288a6");
     }
 
     @Test
@@ -128,7 +129,13 @@ class UpgradeGuardTest {
     @Test
     void a_node_has_the_roles_and_the_actor_that_the_previous_release_looks_for() {
         assertThat(Cluster.get(system()).getSelfRoles())
-                .contains("muster:commit-notices", "muster:merges-hand-overs", "muster:takes:16777216");
+                .contains(
+                        "muster:commit-notices",
+                        "muster:merges-hand-overs",
+                        "muster:takes:16777216",
+                        "muster:request-contexts",
+                        "muster:placement:",
+                        "muster:starting");
         assertThat(system().actorSelection("/system/muster-commit-notices").resolveOne(PATIENCE))
                 .succeedsWithin(PATIENCE);
     }
@@ -196,9 +203,10 @@ class UpgradeGuardTest {
         }
     }
 
-    /** Joins a node that has the role of commit notices, which b0dbc0ff has too, but not that of a caretaker. */
+    /** Joins a node that has the roles by which d7d4f6ee is recognized, but not the one for request contexts. */
     private Cluster joinWithoutRole() {
-        Config config = ConfigFactory.parseMap(Map.of("pekko.cluster.roles", List.of(CommitNoticeActor.ROLE)))
+        Config config = ConfigFactory.parseMap(Map.of(
+                        "pekko.cluster.roles", List.of(CommitNoticeActor.ROLE, MemberCapabilities.CARETAKER_ROLE)))
                 .withFallback(system().settings().config());
         ActorSystem started = ActorSystem.create("muster", config);
         oldSystem = started;
