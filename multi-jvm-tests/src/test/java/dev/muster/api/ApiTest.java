@@ -3,7 +3,6 @@ package dev.muster.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
@@ -14,11 +13,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks backward compatibility: each module's {@code api.txt} lists its public API, and no listed signature may be
- * removed or changed.
+ * removed or changed. Neither may a record's components or a sealed type's permitted classes change.
  */
 class ApiTest {
     private static final String UPDATE_PROPERTY = "api.update";
-    private static final String UPDATE_COMMAND = "./mvnw -B test -Pupdate-api -pl multi-jvm-tests -am";
 
     private static final SortedSet<String> API = PublicApi.of(List.of(
             "dev.muster.membership",
@@ -102,21 +100,15 @@ class ApiTest {
         "multi-jvm-tests, testkit"
     })
     void public_api_matches_api_txt(String module, String name) throws IOException {
-        Path file = Path.of("..", module, "api.txt");
-        List<String> promised = Files.readAllLines(file);
+        ApiFile file = new ApiFile(Path.of("..", module, "api.txt"));
         List<String> present = API.stream()
                 .filter(line -> line.startsWith("dev.muster." + name + "."))
                 .toList();
 
-        assertThat(present).as("programs rely on each line of %s", file).containsAll(promised);
         if (Boolean.getBoolean(UPDATE_PROPERTY)) {
-            Files.write(file, present);
+            file.update(present);
         }
-        assertThat(Files.readAllLines(file))
-                .as(
-                        "%s lacks new public signatures. If they are meant for users, add them with: %s",
-                        file, UPDATE_COMMAND)
-                .containsAll(present);
+        file.check(present);
     }
 
     /** Only the names of these classes are promised, so {@code api.txt} does not list their members. */

@@ -36,9 +36,14 @@ import java.util.stream.Stream;
  * Lists the public API, one line per signature: the public types of the given packages, the given types, the types that
  * their signatures refer to, and all their public and protected members. Details that may change, such as declaration
  * order and {@code synchronized}, are left out, as are methods marked {@link Internal}.
+ *
+ * <p>A record or a sealed type also has one line for its <em>shape</em>: all of its components in order, or all of its
+ * permitted classes. Record patterns and exhaustive switches depend on the whole list, so even an addition breaks them.
  */
 final class PublicApi {
     private static final String OURS = "dev.muster.";
+    private static final String COMPONENTS = "has components ";
+    private static final String PERMITS = "permits ";
     private static final Set<String> NO_MATTER = Set.of(
             "public", "default", "synchronized", "native", "strictfp", "transient", "volatile", "sealed", "non-sealed");
 
@@ -52,21 +57,34 @@ final class PublicApi {
      * name of its type.
      */
     static SortedSet<String> of(List<String> names) {
-        PublicApi api = new PublicApi();
-        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+        return ofTypes(Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
                 .map(Path::of)
                 .filter(entry -> Files.exists(entry) && !entry.endsWith("test-classes"))
                 .flatMap(entry -> classNamesIn(entry).stream())
                 .filter(name -> names.contains(name) || names.contains(name.substring(0, name.lastIndexOf('.'))))
-                .map(PublicApi::load)
+                .<Class<?>>map(PublicApi::load)
                 .filter(type -> !type.isAnonymousClass() && !type.isLocalClass() && isOpen(type))
-                .forEach(api::add);
+                .toList());
+    }
+
+    /** Returns the signatures of the given types and of the types they refer to. */
+    static SortedSet<String> ofTypes(List<Class<?>> types) {
+        PublicApi api = new PublicApi();
+        types.forEach(api::add);
         SortedSet<String> lines = new TreeSet<>();
         while (!api.unread.isEmpty()) {
             Class<?> type = api.unread.remove();
             api.signatures(type).forEach(signature -> lines.add(type.getName() + ": " + text(signature)));
         }
         return lines;
+    }
+
+    static String typeOf(String line) {
+        return line.split(": ", 2)[0];
+    }
+
+    static boolean isShape(String line) {
+        return line.contains(": " + COMPONENTS) || line.contains(": " + PERMITS);
     }
 
     /** Returns the names of Muster's classes in a jar or a directory. */
@@ -108,7 +126,27 @@ final class PublicApi {
                     .map(PublicApi::signature)
                     .forEach(signature -> signatures.add(signature.replace(inherited, "")));
         }
+        if (type.isRecord()) {
+            signatures.add(componentsOf(type));
+        }
+        // The compiler seals an enum whose constants have bodies, but no program can name those classes.
+        if (type.isSealed() && !type.isEnum()) {
+            signatures.add(permittedClassesOf(type));
+        }
         return signatures;
+    }
+
+    private static String componentsOf(Class<?> type) {
+        return Stream.of(type.getRecordComponents())
+                .map(component -> component.getGenericType().getTypeName() + " " + component.getName())
+                .collect(Collectors.joining(", ", COMPONENTS + "(", ")"));
+    }
+
+    private static String permittedClassesOf(Class<?> type) {
+        return Stream.of(type.getPermittedSubclasses())
+                .map(Class::getName)
+                .sorted()
+                .collect(Collectors.joining(", ", PERMITS, ""));
     }
 
     private static String signature(Member member) {
