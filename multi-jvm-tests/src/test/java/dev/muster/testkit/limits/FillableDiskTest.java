@@ -17,6 +17,8 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
@@ -30,6 +32,7 @@ class FillableDiskTest {
     private final Conductor conductor = Conductors.open();
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "reads the mounts from /proc")
     void a_process_cannot_write_to_a_full_disk_until_it_is_freed() throws Exception {
         String data = folder.resolve("data").toString();
         try (FillableDisk disk = FillableDisk.mount(Path.of(data), 4 * MEBIBYTE)) {
@@ -55,6 +58,7 @@ class FillableDiskTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "reads the mounts from /proc")
     void can_be_unmounted_while_a_process_still_uses_it() throws Exception {
         Path data = folder.resolve("data");
         FillableDisk disk = FillableDisk.mount(data);
@@ -69,6 +73,7 @@ class FillableDiskTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "reads the mounts from /proc")
     void the_death_of_the_conductor_leaves_no_mount() throws Exception {
         FillableDisk.mount(folder.resolve("probe"))
                 .close(); // Abort here if mounting is impossible, instead of failing in the other JVM.

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
@@ -19,6 +21,7 @@ class LeftoverCleanerTest {
     Path folder;
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "reads the mounts from /proc")
     void the_next_conductor_removes_mounts_of_dead_jvms_but_not_of_running_ones() throws Exception {
         Path abandoned = Files.createDirectory(folder.resolve("aban doned"));
         Path used = Files.createDirectory(folder.resolve("used"));

@@ -19,6 +19,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +35,7 @@ class DebuggingTest {
     Path logs;
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "reads the socket table from /proc")
     void a_named_process_waits_for_a_debugger_at_the_printed_port_while_others_start() throws Exception {
         List<String> said = new CopyOnWriteArrayList<>();
         List<String> files = List.of(
@@ -52,6 +55,7 @@ class DebuggingTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "reads the socket table from /proc")
     void a_process_that_waits_for_a_debugger_ends_with_its_conductor() throws Exception {
         List<String> said = new CopyOnWriteArrayList<>();
         String log = logs.resolve("n2.log").toString();
@@ -70,6 +74,7 @@ class DebuggingTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "reads the socket table from /proc")
     void a_debugged_jvm_detects_its_debugger_and_does_not_pass_it_to_children() throws Exception {
         int port = Debugging.findFreePort();
         JvmLaunchSpec launch = JvmLaunchSpec.of("middle", logs.resolve("middle.log"))

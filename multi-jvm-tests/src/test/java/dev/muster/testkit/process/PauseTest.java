@@ -15,9 +15,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "reads the states of threads from /proc")
 class PauseTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

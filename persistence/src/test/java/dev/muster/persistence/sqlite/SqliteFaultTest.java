@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import static dev.muster.persistence.sqlite.LockMessages.LOCKED_BY_THIS_PROCESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -66,15 +67,13 @@ class SqliteFaultTest {
 
             ledger.tell("lost", ActorRef.noSender());
 
-            assertThat(failure())
-                    .hasMessageContaining(
-                            "is locked by process " + ProcessHandle.current().pid());
+            assertThat(failure()).hasMessageContaining(LOCKED_BY_THIS_PROCESS);
             assertThat(StoreHealth.of(system).faults())
                     .singleElement()
                     .returns(Kind.LOCKED, StoreFault::kind)
                     .extracting(StoreFault::sentence)
                     .asString()
-                    .contains("is locked by process");
+                    .contains(LOCKED_BY_THIS_PROCESS);
             statement.execute("ROLLBACK");
         }
 

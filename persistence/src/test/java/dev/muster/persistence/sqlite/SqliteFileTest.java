@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import static dev.muster.persistence.sqlite.LockMessages.LOCKED_BY_THIS_PROCESS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -90,8 +91,7 @@ class SqliteFileTest {
                 Statement statement = other.createStatement()) {
             statement.execute("BEGIN IMMEDIATE");
 
-            assertRefused(
-                    file, "is locked by process " + ProcessHandle.current().pid());
+            assertRefused(file, LOCKED_BY_THIS_PROCESS);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.persistence.sqlite;
 
+import static dev.muster.persistence.sqlite.LockMessages.LOCKED_BY_THIS_PROCESS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -108,7 +109,7 @@ class SqliteWriterTest {
                     .mapToObj(id -> slow.submit(db -> entity(db, "e" + id)))
                     .toList();
 
-            locked.forEach(write -> assertThatThrownBy(write::join).hasMessageContaining("is locked by process"));
+            locked.forEach(write -> assertThatThrownBy(write::join).hasMessageContaining(LOCKED_BY_THIS_PROCESS));
             assertThat(Duration.ofNanos(System.nanoTime() - beginNanos))
                     .as("one after the other they would take 20 s")
                     .isLessThan(Duration.ofSeconds(18));
@@ -134,7 +135,7 @@ class SqliteWriterTest {
 
             patient.start();
 
-            assertThatThrownBy(first::join).hasMessageContaining("is locked by process");
+            assertThatThrownBy(first::join).hasMessageContaining(LOCKED_BY_THIS_PROCESS);
             assertThat(released.join()).isTrue();
             assertThat(late.join()).isEqualTo(1);
         }
@@ -288,7 +289,7 @@ class SqliteWriterTest {
                 Statement statement = other.createStatement()) {
             statement.execute("BEGIN IMMEDIATE");
             CompletableFuture<Integer> locked = writer.submit(db -> entity(db, "locked"));
-            assertThatThrownBy(locked::join).hasMessageContaining("is locked by process");
+            assertThatThrownBy(locked::join).hasMessageContaining(LOCKED_BY_THIS_PROCESS);
             statement.execute("ROLLBACK");
         }
     }

@@ -3,6 +3,7 @@ package dev.muster.ctl;
 import static dev.muster.ctl.AskCommandTest.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.muster.ctl.AskCommandTest.Till;
 import dev.muster.runtime.Node;
@@ -37,6 +38,7 @@ class HttpsTest {
 
     @BeforeAll
     static void start() throws Exception {
+        requireOpenSsl();
         create("ca", EC);
         create("stranger", EC);
         issue("server", EC + " -addext subjectAltName=IP:127.0.0.1");
@@ -65,7 +67,9 @@ class HttpsTest {
 
     @AfterAll
     static void stop() {
-        node.close();
+        if (node != null) {
+            node.close();
+        }
     }
 
     @ParameterizedTest
@@ -223,7 +227,18 @@ class HttpsTest {
                 + options);
     }
 
-    private static void openssl(String arguments) throws Exception {
+    private static void requireOpenSsl() throws IOException, InterruptedException {
+        try {
+            openssl("version");
+        } catch (IOException notInstalled) {
+            abort("openssl is not installed");
+        }
+        if (!read("openssl.log").matches("(?s)OpenSSL [3-9].*")) {
+            abort("OpenSSL 3 or later is needed");
+        }
+    }
+
+    private static void openssl(String arguments) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(("openssl " + arguments).split(" ", -1))
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
