@@ -1,5 +1,6 @@
 package dev.muster.runtime.upgrade;
 
+import static dev.muster.runtime.upgrade.ExistingClassContent.customer;
 import static dev.muster.runtime.upgrade.StoreContent.PATIENCE;
 import static dev.muster.runtime.upgrade.StoreContent.ask;
 import static dev.muster.runtime.upgrade.WorkContent.awaitLines;
@@ -9,8 +10,13 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.persistence.EventOffset;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.upgrade.ContextContent.Desk;
 import dev.muster.runtime.upgrade.EntityContent.Ledger;
 import dev.muster.runtime.upgrade.EntityContent.Profile;
+import dev.muster.runtime.upgrade.ExistingClassContent.Account;
+import dev.muster.runtime.upgrade.ExistingClassContent.Club;
+import dev.muster.runtime.upgrade.ExistingClassContent.Customer;
+import dev.muster.runtime.upgrade.ExistingClassContent.Sensor;
 import dev.muster.runtime.upgrade.GraphContent.Payroll;
 import dev.muster.runtime.upgrade.ViewContent.Diary;
 import dev.muster.runtime.upgrade.ViewContent.Mailing;
@@ -22,6 +28,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -33,6 +40,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The current version opens a copy of each released store, finds all of its data, and finishes the work that was in
@@ -105,6 +114,25 @@ class ReleasedStoresTest {
         @Override
         String openStore(Node.Builder builder, Path directory) throws IOException {
             String url = restore("d7d4f6ee-postgresql.dump", directory);
+            builder.postgresql(url);
+            return url;
+        }
+    }
+
+    @Nested
+    class SqliteOf846288a6 extends WithContexts {
+        @Override
+        String openStore(Node.Builder builder, Path directory) throws IOException {
+            builder.data(unzip("846288a6-sqlite.zip", directory));
+            return StoreWriter.sqliteUrl(directory);
+        }
+    }
+
+    @Nested
+    class PostgresqlOf846288a6 extends WithContexts {
+        @Override
+        String openStore(Node.Builder builder, Path directory) throws IOException {
+            String url = restore("846288a6-postgresql.dump", directory);
             builder.postgresql(url);
             return url;
         }
@@ -368,6 +396,94 @@ class ReleasedStoresTest {
 
             assertThat(HandOverContent.sales(node).value()).isEqualTo(7);
             assertThat(HandOverContent.guests(node).values()).containsExactlyInAnyOrder("stayed", "arrived");
+        }
+    }
+
+    abstract static class WithContexts extends WithSchedules {
+        private final ContextContent contexts = new ContextContent(true);
+        private final PlacementContent placement = new PlacementContent(true);
+
+        @Override
+        void register(Node.Builder builder) {
+            super.register(builder);
+            new ExistingClassContent().register(builder);
+            contexts.register(builder);
+            placement.register(builder);
+        }
+
+        @Test
+        void a_bean_is_read_from_a_durable_state() {
+            Customer stored = ask(node, Account.class, "main", new Account.Replace(customer("new")));
+
+            assertThat(stored.properties()).isEqualTo(customer("Zoë").properties());
+        }
+
+        @Test
+        void a_repeated_request_with_a_bean_gets_its_stored_reply() {
+            Customer reply = ExistingClassContent.replaceOnce(node, "Bob");
+
+            assertThat(reply.properties()).isEqualTo(customer("Ann").properties());
+        }
+
+        @Test
+        void beans_are_recovered_from_a_snapshot_and_a_later_event() {
+            assertThat(ask(node, Club.class, "main", new Club.Read()))
+                    .map(Customer::properties)
+                    .isEqualTo(ExistingClassContent.CUSTOMERS.stream()
+                            .map(Customer::properties)
+                            .toList());
+        }
+
+        @Test
+        void protobuf_messages_are_recovered_with_their_unknown_fields() {
+            assertThat(ask(node, Sensor.class, "main", new Sensor.Read())).isEqualTo(ExistingClassContent.TIMES);
+        }
+
+        @Test
+        void an_event_has_the_stored_keys_of_its_own_context() {
+            var stored = node.eventsOf(Desk.class)
+                    .after(EventOffset.START)
+                    .filter(event -> event.entityId().equals("events"))
+                    .map(event -> event.context())
+                    .take(2)
+                    .runWith(Sink.seq(), node.system());
+
+            assertThat(stored).succeedsWithin(PATIENCE).isEqualTo(List.of(Map.of("user", "zoë"), Map.of()));
+        }
+
+        @ParameterizedTest
+        @CsvSource({"journal, ann", "snapshot, bob", "state, cem"})
+        void a_pending_message_arrives_with_its_context(String place, String user) {
+            contexts.awaitWorkOf(user, "message in " + place);
+        }
+
+        @ParameterizedTest
+        @CsvSource({"journal, ann", "snapshot, bob", "state, cem"})
+        void a_reminder_fires_with_its_context(String place, String user) {
+            contexts.awaitWorkOf(user, "reminder in " + place);
+        }
+
+        @Test
+        void a_workflow_continues_with_the_context_of_its_start() {
+            contexts.awaitWorkOf("claimant", "step");
+        }
+
+        @Test
+        void a_stored_signal_has_the_context_of_its_sender() {
+            contexts.awaitWorkOf("approver", "signal");
+        }
+
+        @Test
+        void entities_with_a_placement_key_wake_up_for_their_reminders_with_their_states() {
+            await().atMost(PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(placement.inspectedDevices).hasSameElementsAs(PlacementContent.IDS));
+        }
+
+        @Test
+        void remembered_entities_with_a_placement_key_start_without_a_request() {
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(placement.activeLamps).hasSameElementsAs(PlacementContent.IDS));
         }
     }
 

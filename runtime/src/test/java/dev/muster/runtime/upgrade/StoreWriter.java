@@ -56,6 +56,18 @@ final class StoreWriter {
                         new ExpiryContent(database),
                         new HandOverContent(database),
                         new ViewContent(false, database));
+            case "846288a6" ->
+                List.of(
+                        new EntityContent(),
+                        new WorkContent(false),
+                        new GraphContent(false),
+                        new ScheduleContent(database),
+                        new ExpiryContent(database),
+                        new HandOverContent(database),
+                        new ExistingClassContent(),
+                        new ContextContent(false),
+                        new PlacementContent(false),
+                        new ViewContent(false, database));
             default -> throw new IllegalArgumentException("commit must be a released one, was " + commit);
         };
     }
