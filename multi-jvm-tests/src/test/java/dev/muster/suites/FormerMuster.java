@@ -50,6 +50,9 @@ final class FormerMuster {
     private static final Pattern FILE = Pattern.compile("\\w+/src/main/(?:java|resources)/(.*[^/])");
     private static final String SETTINGS = "reference.conf";
 
+    /** Protobuf is optional, and these tests run without it, so a release is compiled against the current class. */
+    private static final String NEEDS_PROTOBUF = "/ProtobufConverter.java";
+
     private FormerMuster() {}
 
     /** Aborts the tests with the reason if the release has to be compiled and the Git history lacks the commit. */
@@ -117,7 +120,7 @@ final class FormerMuster {
         try (ZipFile zip = new ZipFile(archive.toFile())) {
             for (ZipEntry entry : zip.stream().toList()) {
                 Matcher file = FILE.matcher(entry.getName());
-                if (!file.matches()) {
+                if (!file.matches() || entry.getName().endsWith(NEEDS_PROTOBUF)) {
                     continue;
                 }
                 byte[] content = zip.getInputStream(entry).readAllBytes();
