@@ -49,7 +49,6 @@
     <module>deploy</module>
     <module>multi-jvm-tests</module>
     <module>samples</module>
-    <module>integrations/kotlin</module>
   </modules>
 
   <scm child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
@@ -114,9 +113,15 @@
     <surefire.rerunFailingTestsCount>1</surefire.rerunFailingTestsCount>
     <skipTests>false</skipTests>
     <api.update>false</api.update>
-    <!-- Selects tests by tag. The slow and chaos profiles run the excluded ones. -->
-    <muster.test.excluded>slow,chaos</muster.test.excluded>
+    <!-- Selects tests by tag. The profiles all, slow and chaos run the excluded ones, and so does naming a test. -->
+    <muster.test.excluded>extended,slow,chaos</muster.test.excluded>
+    <muster.surefire.excluded>${muster.test.excluded}</muster.surefire.excluded>
+    <muster.failsafe.excluded>${muster.test.excluded}</muster.failsafe.excluded>
     <muster.test.groups/>
+    <!-- The tests' output goes to their reports, and TestSummary prints that of the failed ones. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <!-- Whether Surefire prints a line for each class. Failsafe always does, because its classes take minutes. -->
+    <surefire.printSummary>false</surefire.printSummary>
     <!-- The javac lint warnings used in addition to Error Prone: all except those caused by generated or
          third-party code. -->
     <muster.lint>-Xlint:all,-processing,-serial,-classfile</muster.lint>
@@ -412,7 +417,7 @@
           <version>${surefire.version}</version>
           <configuration>
             <argLine>@{argLine} ${muster.test.jvm} ${muster.test.native}</argLine>
-            <excludedGroups>${muster.test.excluded}</excludedGroups>
+            <excludedGroups>${muster.failsafe.excluded}</excludedGroups>
             <groups>${muster.test.groups}</groups>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -599,7 +604,7 @@
           <version>${surefire.version}</version>
           <configuration>
             <argLine>@{argLine} ${muster.test.jvm} ${muster.test.native}</argLine>
-            <excludedGroups>${muster.test.excluded}</excludedGroups>
+            <excludedGroups>${muster.surefire.excluded}</excludedGroups>
             <forkCount>${muster.test.forks}</forkCount>
             <groups>${muster.test.groups}</groups>
             <systemPropertyVariables>
@@ -706,7 +711,7 @@
           <value>!true</value>
         </property>
         <file>
-          <exists>${basedir}/src/test/java</exists>
+          <exists>${basedir}/src/test</exists>
         </file>
       </activation>
       <dependencies>
@@ -717,6 +722,37 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>3.6.3</version>
+            <executions>
+              <!-- Every module asks for the summary, so that a build of a single module has one too. -->
+              <execution>
+                <id>test-summary</id>
+                <goals>
+                  <goal>java</goal>
+                </goals>
+                <phase>generate-test-resources</phase>
+                <configuration>
+                  <arguments>
+                    <argument>${maven.multiModuleProjectDirectory}</argument>
+                    <argument>${maven.build.timestamp}</argument>
+                    <argument>--only=${muster.test.groups}</argument>
+                    <argument>--excluded=${muster.surefire.excluded}</argument>
+                    <argument>--excluded-integration=${muster.failsafe.excluded}</argument>
+                  </arguments>
+                  <classpathScope>test</classpathScope>
+                  <cleanupDaemonThreads>false</cleanupDaemonThreads>
+                  <mainClass>dev.muster.build.TestSummary</mainClass>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Checks the format, the dependencies and the code. It quadruples the compile time, so only CI activates it. -->
@@ -863,17 +899,71 @@
       </modules>
     </profile>
     <profile>
+      <!-- A named test runs whatever its tags, unless one of the tiers below is selected as well. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <modules>
+        <module>integrations/kotlin</module>
+      </modules>
+      <properties>
+        <muster.surefire.excluded/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+        <surefire.printSummary>true</surefire.printSummary>
+      </properties>
+    </profile>
+    <profile>
+      <id>named-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <muster.failsafe.excluded/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Adds the tests tagged extended, and the Kotlin sample, whose compiler needs a minute. -->
+      <id>all</id>
+      <modules>
+        <module>integrations/kotlin</module>
+      </modules>
+      <properties>
+        <muster.test.excluded>slow,chaos</muster.test.excluded>
+        <muster.surefire.excluded>${muster.test.excluded}</muster.surefire.excluded>
+        <muster.failsafe.excluded>${muster.test.excluded}</muster.failsafe.excluded>
+        <surefire.printSummary>true</surefire.printSummary>
+      </properties>
+    </profile>
+    <profile>
       <id>slow</id>
+      <modules>
+        <module>integrations/kotlin</module>
+      </modules>
       <properties>
         <muster.test.excluded>chaos</muster.test.excluded>
+        <muster.surefire.excluded>${muster.test.excluded}</muster.surefire.excluded>
+        <muster.failsafe.excluded>${muster.test.excluded}</muster.failsafe.excluded>
         <muster.test.groups>slow</muster.test.groups>
+        <surefire.printSummary>true</surefire.printSummary>
       </properties>
     </profile>
     <profile>
       <id>chaos</id>
+      <modules>
+        <module>integrations/kotlin</module>
+      </modules>
       <properties>
         <muster.test.excluded/>
         <muster.test.groups>chaos</muster.test.groups>
+        <!-- These tests print their measurements, and how often each rare path ran. -->
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+        <surefire.printSummary>true</surefire.printSummary>
       </properties>
     </profile>
     <profile>

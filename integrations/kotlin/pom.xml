@@ -16,7 +16,6 @@
     <kotlin.version>2.4.21</kotlin.version>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <kotlin.compiler.jvmTarget>17</kotlin.compiler.jvmTarget>
-    <kotlin.compile.phase>compile</kotlin.compile.phase>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <muster.module>dev.muster.samples.library</muster.module>
@@ -26,12 +25,6 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.muster</groupId>
-      <artifactId>muster-build-support</artifactId>
-      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -72,7 +65,6 @@
             <goals>
               <goal>compile</goal>
             </goals>
-            <phase>${kotlin.compile.phase}</phase>
           </execution>
           <execution>
             <id>test-compile</id>
@@ -86,20 +78,4 @@
     <sourceDirectory>src/main/kotlin</sourceDirectory>
     <testSourceDirectory>src/test/kotlin</testSourceDirectory>
   </build>
-
-  <profiles>
-    <!-- No other module needs this one, so a build without tests does not wait for the Kotlin compiler. -->
-    <profile>
-      <id>no-tests</id>
-      <activation>
-        <property>
-          <name>skipTests</name>
-          <value>true</value>
-        </property>
-      </activation>
-      <properties>
-        <kotlin.compile.phase>none</kotlin.compile.phase>
-      </properties>
-    </profile>
-  </profiles>
 </project>

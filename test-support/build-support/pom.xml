@@ -30,32 +30,4 @@
       <scope>provided</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.3</version>
-        <executions>
-          <execution>
-            <id>test-summary</id>
-            <goals>
-              <goal>java</goal>
-            </goals>
-            <phase>verify</phase>
-            <configuration>
-              <arguments>
-                <argument>${maven.multiModuleProjectDirectory}</argument>
-                <argument>${maven.build.timestamp}</argument>
-              </arguments>
-              <cleanupDaemonThreads>false</cleanupDaemonThreads>
-              <mainClass>dev.muster.build.TestSummary</mainClass>
-              <skip>${skipTests}</skip>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * Simulates nodes that take from one bounded counter. They never take more than was added, whatever the network does,
  * and can eventually take all of it.
  */
+@Tag("extended")
 class BoundedCounterTest {
     private static final Key STOCK = new Key("stock", Key.Type.BOUNDED_COUNTER);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);

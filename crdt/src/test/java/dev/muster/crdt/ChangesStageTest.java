@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the stream of changes with a consumer that pulls one element at a time. */
 @Tag("real-time")
+@Tag("extended")
 class ChangesStageTest {
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

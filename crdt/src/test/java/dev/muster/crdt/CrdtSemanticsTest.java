@@ -21,6 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * the calls and which earlier calls each had observed, so it also counts calls for which an implementation might skip
  * the write.
  */
+@Tag("extended")
 class CrdtSemanticsTest {
     private static final int SEEDS = Seeds.share(80);
     private static final String KEY = "key";

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
 
 /** Two nodes in one JVM over real connections. */
 @Tag("real-time")
+@Tag("extended")
 class CrdtsTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Config CONFIG = ConfigFactory.parseString("""

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests two actor systems over real connections, with membership events injected by the test. */
 @Tag("real-time")
+@Tag("extended")
 class ReplicatorActorTest {
     private static final Config CONFIG = ConfigFactory.parseMap(Map.of(
                     "pekko.actor.provider",

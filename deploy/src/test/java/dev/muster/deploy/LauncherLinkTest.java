@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs a copy of the launcher through symbolic links, with a {@code java} that prints the checkout it was given. */
 @DisabledOnOs(OS.WINDOWS)
 @Tag("real-time")
+@Tag("extended")
 class LauncherLinkTest {
     private Path home;
     private Path checkout;

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class SystemdTest {
     private static final Path ANALYZE = Path.of("/usr/bin/systemd-analyze");
 

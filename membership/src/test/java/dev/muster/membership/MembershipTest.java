@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class MembershipTest {
     private static final Config ONE_NODE = ConfigFactory.parseString("""
             pekko.actor.provider = cluster

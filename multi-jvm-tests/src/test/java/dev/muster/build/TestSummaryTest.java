@@ -17,8 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TestSummaryTest {
     private static final Instant BEGIN = Instant.parse("2020-01-01T10:00:00Z");
-    private static final String TAGGED_TESTS_HINT =
-            "Tests that are tagged slow or chaos run only with -Pslow or -Pchaos; see CONTRIBUTING.md.";
 
     @TempDir
     private Path root;
@@ -60,11 +58,13 @@ class TestSummaryTest {
                         "  store/server  DIT",
                         "Skipped, fully or in part: there is no nft",
                         "  store/server  CIT",
-                        TAGGED_TESTS_HINT);
+                        "Tests run: 4, skipped: 3.",
+                        "The tests tagged extended did not run. To run them: ./mvnw -B verify -Pall");
     }
 
     @Test
     void lists_the_classes_that_need_the_most_cpu_time() throws IOException {
+        report("swim/target/surefire-reports", "TEST-a.Cheap.xml", "<testcase name='x' classname='a.Cheap'/>");
         new ClassCost(900, 0, 0).write(root.resolve("swim/target/test-costs/a.Cheap"));
         new ClassCost(12_340, 7, 3).write(root.resolve("store/server/target/test-costs/a.Costly"));
 
@@ -81,7 +81,39 @@ class TestSummaryTest {
                 report("swim/target/surefire-reports", "TEST-a.Gone.xml", "<testcase name='old' classname='a.Gone'/>");
         Files.setLastModifiedTime(old, FileTime.from(BEGIN.minus(Duration.ofSeconds(1))));
 
-        assertThat(printed().lines()).containsExactly("The slowest tests:", TAGGED_TESTS_HINT);
+        assertThat(printed()).isEmpty();
+    }
+
+    @Test
+    void shows_the_output_of_a_failed_test_and_of_no_other() throws IOException {
+        Path report = report("swim/target/surefire-reports", "TEST-a.B.xml", """
+                <testcase name="good" classname="a.B"><system-out>noise</system-out></testcase>
+                <testcase name="bad" classname="a.B"><failure/><system-out>the cause</system-out></testcase>
+                """);
+        Path output = Files.writeString(report.resolveSibling("a.B-output.txt"), "noise\nthe cause");
+
+        assertThat(printed().lines())
+                .endsWith("The output of swim  B.bad:", "  the cause", "All output of its class is in " + output)
+                .doesNotContain("  noise");
+    }
+
+    @Test
+    void shows_the_end_of_the_output_of_a_class_whose_jvm_died() throws IOException {
+        Path reports = Files.createDirectories(root.resolve("swim/target/surefire-reports"));
+        Files.writeString(reports.resolve("a.B-output.txt"), "noise\n".repeat(204) + "the cause");
+
+        assertThat(printed().lines())
+                .startsWith("The output of swim  B, which did not finish, without its first 5 lines:")
+                .contains("  the cause");
+    }
+
+    @Test
+    void does_not_call_named_tests_omitted() {
+        TestSelection selection = TestSelection.parse("--only=", "--excluded=", "--excluded-integration=slow");
+
+        assertThat(selection.describeOmissions())
+                .containsExactly("Apart from the named ones, the tests tagged slow did not run."
+                        + " To run them: ./mvnw -B -T1 verify -Pslow");
     }
 
     @Test
@@ -131,7 +163,11 @@ class TestSummaryTest {
 
     private String printed() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        TestSummary.print(root, BEGIN, new PrintStream(bytes, true, StandardCharsets.UTF_8));
+        TestSummary.print(
+                root,
+                BEGIN,
+                new TestSelection("", "extended", "extended"),
+                new PrintStream(bytes, true, StandardCharsets.UTF_8));
         return bytes.toString(StandardCharsets.UTF_8);
     }
 }

@@ -8,10 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the table of guarantees in CONTRIBUTING.md with the tests and their tags. */
+@Tag("extended")
 class GuaranteesTest {
     @Test
     void each_guarantee_is_tested_where_the_table_says() {
@@ -45,28 +47,28 @@ class GuaranteesTest {
 
         assertThat(findProblems(row, sources))
                 .containsExactly(
-                        "FastTest#*kill does not run in verify",
-                        "FastTest#fences does not run in verify",
-                        "SlowTest does not run in verify",
-                        "GoneTest does not run in verify",
+                        "FastTest#*kill does not run in verify -Pall",
+                        "FastTest#fences does not run in verify -Pall",
+                        "SlowTest does not run in verify -Pall",
+                        "GoneTest does not run in verify -Pall",
                         "FastTest#stores does not run in .ci/full");
     }
 
     @Test
     void finds_a_guarantee_without_a_test_in_verify() {
         assertThat(findProblems(List.of("Durability", "Simulations", ""), new TestSources(List.of())))
-                .containsExactly("Durability has no test in verify");
+                .containsExactly("Durability has no test in verify -Pall");
     }
 
     private static List<String> findProblems(List<String> row, TestSources sources) {
         List<String> problems = new ArrayList<>();
         List<String> inVerify = MarkdownPage.codeSpans(row.get(1));
         if (inVerify.isEmpty()) {
-            problems.add(row.get(0) + " has no test in verify");
+            problems.add(row.get(0) + " has no test in verify -Pall");
         }
         for (String entry : inVerify) {
             if (select(entry, sources).stream().allMatch(TestMethod::isSlowOrChaos)) {
-                problems.add(entry + " does not run in verify");
+                problems.add(entry + " does not run in verify -Pall");
             }
         }
         String fullScript = Checkout.read(Checkout.ROOT.resolve(".ci/full"));

@@ -17,12 +17,14 @@ import javax.tools.JavaCompiler;
 import javax.tools.JavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Every Java block of the README and the manual compiles, or is an excerpt of a source file. {@code CONTRIBUTING.md}
  * describes how to write one.
  */
+@Tag("extended")
 class ManualExamplesTest {
     private static final String CONTEXTS = "multi-jvm-tests/src/test/resources/manual/";
     private static final String THIS_FILE = "multi-jvm-tests/src/test/java/dev/muster/docs/ManualExamplesTest.java";

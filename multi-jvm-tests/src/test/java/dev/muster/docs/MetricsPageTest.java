@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * hands off its shard, because some metrics exist only then.
  */
 @org.junit.jupiter.api.Tag("real-time")
+@org.junit.jupiter.api.Tag("extended")
 class MetricsPageTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final MarkdownPage PAGE = MarkdownPage.read(Path.of("docs/reference/metrics.md"));

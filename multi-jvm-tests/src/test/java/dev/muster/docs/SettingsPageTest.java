@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * <p>A table of settings has the first header "Setting". It either has a column "Default", or its keys contain a
  * placeholder in capitals and it has one column of defaults for each value of the placeholder, headed by that value.
  */
+@Tag("extended")
 class SettingsPageTest {
     private static final MarkdownPage PAGE = MarkdownPage.read(Path.of("docs/reference/settings.md"));
 

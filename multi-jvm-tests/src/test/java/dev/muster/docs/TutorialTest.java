@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * which {@code packaging/try-archetype} covers.
  */
 @Tag("real-time")
+@Tag("extended")
 class TutorialTest {
     private static final MarkdownPage TUTORIAL = MarkdownPage.read(Path.of("docs/tutorial.md"));
     private static final String ARCHETYPE = "packaging/archetype/src/main/resources/archetype-resources";

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Forces two nodes to own the same entity, to test the journal fence as the last line of defense. */
 @Tag("smoke")
 @ClusterTest(nodes = 2, entities = Counter.class)
+@Tag("extended")
 class TwoOwnersIT {
     private static final String ID = "contested";
     private static final int COMMANDS = 1000;

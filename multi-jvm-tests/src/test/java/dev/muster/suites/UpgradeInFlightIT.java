@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * Messages, reminders, workflows, consumer offsets and locks survive an upgrade of Muster while they are in flight. Only
  * {@link FormerMuster#PREVIOUS} is upgraded node by node.
  */
+@Tag("extended")
 class UpgradeInFlightIT {
     private static final String VIEWS = "-D" + Views.NAME + "=";
 

@@ -11,11 +11,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.opentest4j.TestAbortedException;
 
 @Timeout(600)
+@Tag("extended")
 class ConditionWaiterTest {
     private static final String SITUATION = "n1 sees n2";
     private static final Duration NO_STALL = Duration.ZERO;

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests network faults between real nodes through the kit's public API. */
+@Tag("extended")
 class NetworkIT {
     @Tag("chaos")
     @ClusterTest(nodes = 3, faults = FaultKind.PARTITION)

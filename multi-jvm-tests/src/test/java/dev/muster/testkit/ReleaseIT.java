@@ -10,9 +10,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @ClusterTest(nodes = 2, entities = Bill.class, setup = ReleaseIT.FewShards.class, release = "src/test/releases/1")
+@Tag("extended")
 class ReleaseIT {
     private static final int TABLES = 32;
     /** Long enough for a busy machine. */

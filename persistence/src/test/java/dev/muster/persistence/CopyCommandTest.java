@@ -58,6 +58,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("real-time")
+@Tag("extended")
 class CopyCommandTest {
     private static final String ODD_ID = "Cart|Zoë\0'|";
     private static final List<String> JOURNALS = List.of(

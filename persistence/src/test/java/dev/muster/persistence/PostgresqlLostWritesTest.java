@@ -6,6 +6,7 @@ import dev.muster.postgresql.PostgresqlServer;
 import org.junit.jupiter.api.Tag;
 
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlLostWritesTest extends LostWritesContract {
     @Override
     Config store() {

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** How the kit stays deterministic, and how it reports applications and tests that break its rules. */
 @SuppressWarnings("FutureReturnValueIgnored") // Several tests leave a request unanswered on purpose.
+@Tag("extended")
 class ApplicationKitContainmentTest {
     /** Stores whatever a function of the test returns. */
     public static final class Probe extends DurableEntity<Probe, String> {

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What an application can do in the kit, and which faults it meets. */
 @SuppressWarnings("FutureReturnValueIgnored") // settle() waits for the replies.
+@Tag("extended")
 class ApplicationKitTest {
     static void transferUnderFaults(ApplicationKit app) {
         app.entity(Account.class, "a").await(new Deposit(1000));

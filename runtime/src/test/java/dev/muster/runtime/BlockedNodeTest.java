@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class BlockedNodeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

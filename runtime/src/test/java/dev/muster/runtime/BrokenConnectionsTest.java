@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Breaks the connections between real nodes, each of which is behind a proxy, while the first keeps sending. */
 @Tag("real-time")
+@Tag("extended")
 class BrokenConnectionsTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Starts a release that adds a component to an entity's state on the SQLite journal of the previous release. */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 @Tag("real-time")
+@Tag("extended")
 class ChangedStateTest {
     private static final EntitySettings PATIENT =
             EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1)).withSnapshotEvery(10);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Gives an application a class loader of its own, as a redeployment or a restart by Spring DevTools does. */
 @Tag("real-time")
+@Tag("extended")
 class ClassUnloadingTest {
     @TempDir
     Path data;

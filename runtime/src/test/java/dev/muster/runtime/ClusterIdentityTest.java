@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the store, and not a name or an address, decides which cluster a node belongs to. */
 @Tag("real-time")
+@Tag("extended")
 class ClusterIdentityTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

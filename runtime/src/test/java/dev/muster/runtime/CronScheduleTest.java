@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Covers schedules as jobs: their occurrences, their backlog, their failures and their removal. */
 @SuppressWarnings("try") // Some nodes only have to run.
+@Tag("extended")
 class CronScheduleTest {
     private final List<String> runs = new CopyOnWriteArrayList<>();
     private final AtomicBoolean isBroken = new AtomicBoolean();

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how real nodes store replicated data in the journal. */
 @Tag("real-time")
+@Tag("extended")
 class DurableKeysTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests event-sourced entities that call SQLite directly. */
 @Tag("real-time")
+@Tag("extended")
 class EntitiesWithoutActorsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -26,11 +26,13 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Covers what an entity owns through its context, and replicated data in the kits. */
+@Tag("extended")
 class EntityContextTest {
     private final List<String> log = new ArrayList<>();
     private final Ticks ticks = new Ticks();

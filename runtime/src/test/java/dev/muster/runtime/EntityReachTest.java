@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Covers the events, views and ids that entities and workflows reach through their context. */
+@Tag("extended")
 class EntityReachTest {
     record Rank(int points) {}
 

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what remains in the store after an entity is erased. */
 @Tag("real-time")
+@Tag("extended")
 class ErasedEntityTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String SNAPSHOTS = "SELECT count(*) FROM snapshot WHERE persistence_id = 'Confidant|ann'";

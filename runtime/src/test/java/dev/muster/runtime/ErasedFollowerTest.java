@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Covers what an erased entity hears while it is only read. */
+@Tag("extended")
 class ErasedFollowerTest {
     private static final Duration TICK = Duration.ofMinutes(1);
 

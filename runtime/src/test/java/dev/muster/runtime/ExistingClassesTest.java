@@ -23,9 +23,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Uses mutable classes without {@code equals} in each feature that stores or compares values. */
+@Tag("extended")
 public class ExistingClassesTest {
     private static final View<Customer> CUSTOMERS = View.ofState(
                     "customers", Client.class, Customer.class, (id, customer) -> Optional.of(customer))

@@ -41,6 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
+@Tag("extended")
 class FanOutStorageTest {
     private static final String RECORD_ID = "Batch|b";
     private static final String LOG_ID = PatchedState.logIdOf(RECORD_ID);

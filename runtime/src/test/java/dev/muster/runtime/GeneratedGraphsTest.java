@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the guarantees of workflows on random graphs; the package {@code generator.graphs} describes how. */
+@Tag("extended")
 class GeneratedGraphsTest {
     private static final SeedSearch SEARCH =
             new SeedSearch(GeneratedGraphs::new, List.of(GraphPath.values(), Change.values(), BudgetPath.values()));

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the guarantees of rate limits; the package {@code generator.limits} describes how. */
+@Tag("extended")
 class GeneratedLimitsTest {
     private static final SeedSearch SEARCH = new SeedSearch(
             seed -> new GeneratedLimits(seed, PlantedFault.NONE), List.of(LimitPath.values(), BudgetPath.values()));

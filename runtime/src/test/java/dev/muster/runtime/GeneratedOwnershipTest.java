@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks for stale reads and overlapping lock holders; the package {@code generator.ownership} describes how. */
+@Tag("extended")
 class GeneratedOwnershipTest {
     private static final SeedSearch SEARCH =
             new SeedSearch(GeneratedOwnership::new, List.of(OwnershipPath.values(), BudgetPath.values()));

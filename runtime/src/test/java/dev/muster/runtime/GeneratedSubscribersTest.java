@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks the guarantees of watches, event feeds and topics; the package {@code generator.live} describes how. */
+@Tag("extended")
 class GeneratedSubscribersTest {
     private static final SeedSearch SEARCH = new SeedSearch(
             seed -> new GeneratedSubscribers(seed, PlantedFault.NONE), List.of(LivePath.values(), BudgetPath.values()));

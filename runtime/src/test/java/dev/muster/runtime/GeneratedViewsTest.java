@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks the guarantees of views; the package {@code generator.views} describes how. */
+@Tag("extended")
 class GeneratedViewsTest {
     private static final SeedSearch SEARCH =
             new SeedSearch(seed -> new GeneratedViews(seed, PlantedFault.NONE), List.<Enum<?>[]>of(ViewPath.values()));

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** A node that is shutting down keeps serving its local callers until their requests have completed. */
 @Tag("real-time")
+@Tag("extended")
 class GracefulShutdownTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class LivenessConnectionsTest {
     @TempDir
     private Path data;

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class MissingStepsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

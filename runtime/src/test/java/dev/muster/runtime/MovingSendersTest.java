@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Entities send to each other in a ring while their shards move, so every sender is also a recipient that moves. */
 @Tag("real-time")
+@Tag("extended")
 class MovingSendersTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final int RING_SIZE = 32;

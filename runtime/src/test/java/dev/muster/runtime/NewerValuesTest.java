@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A new release adds a tip to an event and to a reply, and a node of the old release reads both. */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 @Tag("real-time")
+@Tag("extended")
 class NewerValuesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);

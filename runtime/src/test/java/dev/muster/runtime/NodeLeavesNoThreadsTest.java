@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class NodeLeavesNoThreadsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

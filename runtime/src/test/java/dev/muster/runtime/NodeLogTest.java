@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 
 @Tag("real-time")
+@Tag("extended")
 class NodeLogTest {
     @AutoClose
     private final CapturedLog log = new CapturedLog(Logger.ROOT_LOGGER_NAME, Level.INFO);

@@ -43,6 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("real-time")
+@Tag("extended")
 class NodeStartTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 @Tag("real-time")
+@Tag("extended")
 class NullUpcastTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1));
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Gateways await their devices while a node joins and leaves. */
 @Tag("real-time")
+@Tag("extended")
 class PlacementGroupHandOffTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int SITES = 16;

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * parent, and so its shard.
  */
 @Tag("real-time")
-@Tag("slow")
+@Tag("extended")
 class PlacementKeyHandOffTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration WORK = Duration.ofMillis(200);

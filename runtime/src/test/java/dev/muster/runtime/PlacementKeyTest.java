@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Related entities on real nodes. */
 @Tag("real-time")
+@Tag("extended")
 class PlacementKeyTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);

@@ -14,10 +14,12 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three common application bugs. Each passes without faults, is found with them, and passes once it is corrected. */
 @SuppressWarnings("FutureReturnValueIgnored") // settle() waits for the replies.
+@Tag("extended")
 class PlantedBugsTest {
     private static final int SEEDS_TO_FIND = 200;
     private static final int SEEDS_TO_PASS = 30;

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Covers what a simulation lacks: pools of threads, and nodes that host different types. */
 @Tag("real-time")
+@Tag("extended")
 class RateLimitNodesTest {
     private static final RateLimit PROVIDER = RateLimit.perSecond("provider", 1);
     private static final RateLimit STORAGE = RateLimit.perSecond("storage", 10);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests records as the elements of replicated sets and registers. */
 @Tag("real-time")
+@Tag("extended")
 class RecordElementsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests listing, entries, expiry and the end of writes on real nodes. */
 @Tag("real-time")
+@Tag("extended")
 class ReplicatedKeysTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Covers the singletons and schedules that a builder declares. */
 @SuppressWarnings("try") // A node is closed early.
+@Tag("extended")
 class SchedulesTest {
     static final class Job extends DurableEntity<Job, Integer> {
         record Run() implements Request<Job, Void> {}

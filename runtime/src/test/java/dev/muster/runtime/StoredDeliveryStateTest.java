@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the delivery state (stored replies, messages and reminders) in SQLite across node restarts. */
 @Tag("real-time")
+@Tag("extended")
 class StoredDeliveryStateTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final EntitySettings SETTINGS = EntitySettings.defaults().withAskTimeout(PATIENCE);

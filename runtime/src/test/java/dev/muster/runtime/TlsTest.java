@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests TLS between nodes with real certificates, which keytool issues from a test certificate authority. */
 @Tag("real-time")
+@Tag("extended")
 class TlsTest {
 
     @TempDir

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs nodes of two releases of an application that differ in one entity type. */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 @Tag("real-time")
+@Tag("extended")
 class TwoReleasesTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofSeconds(30));
     private static final Duration BRIEF = Duration.ofSeconds(1);

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.Timer;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Checks the dependency and purity rules across all modules with ArchUnit. */
+@Tag("extended")
 class ArchitectureTest {
 
     static final JavaClasses MUSTER = new ClassFileImporter()

@@ -3,8 +3,10 @@ package dev.muster.samples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.EntityKit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class CounterTest {
     private final EntityKit<Counter> counter = EntityKit.of(Counter::new, "visits");
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The first of two nodes stops while its entities wait for each other. Each type has one shard. */
 @Tag("real-time")
-@Tag("slow")
+@Tag("extended")
 class AwaitDuringMoveTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the restart backoff of each kind of entity after repeated failures, on one real node. */
 @Tag("real-time")
+@Tag("extended")
 class BackoffTest {
     private static final Duration LEAST = Duration.ofMillis(1_500);
 

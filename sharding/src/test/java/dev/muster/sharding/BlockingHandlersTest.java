@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("extended")
 class BlockingHandlersTest {
     private static ProgrammableNode node;
     private static EntityThreads threads;

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that real nodes use the coordinator that allocates many shards at once. */
 @Tag("real-time")
+@Tag("extended")
 class BulkShardAllocationTest {
     private static final int SHARDS = 16;
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests workflows that start other workflows. */
+@Tag("extended")
 class ChildWorkflowsTest {
     private record Plan(String text) {}
 

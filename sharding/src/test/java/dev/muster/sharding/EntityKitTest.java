@@ -11,8 +11,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class EntityKitTest {
     private final EntityKit<Counter> counter = EntityKit.of(Counter::new, "c1");
     private final EntityKit<Gadget> gadget = EntityKit.of(Gadget::new, "g1");

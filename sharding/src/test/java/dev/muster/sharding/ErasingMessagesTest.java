@@ -9,11 +9,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Covers outbox messages whose receiver is erased before their sender has stored the reply. */
+@Tag("extended")
 class ErasingMessagesTest {
     static final class Account extends DurableEntity<Account, Integer> {
         record Open() implements Request<Account, Void> {}

@@ -9,11 +9,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Only a request brings an erased entity back. A {@link Meter} shows that it is back by writing on a timer. */
+@Tag("extended")
 class ErasureWithoutRevivalTest {
     private static final Duration TICK = Duration.ofSeconds(20);
     private static final Duration SEVERAL_TICKS = TICK.multipliedBy(4);

@@ -9,11 +9,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Covers what a request may expect of the others in its entity's queue, and of the code around its handler. */
+@Tag("extended")
 class FailingNeighborsTest {
     private static final Duration BACKOFF = Duration.ofSeconds(5);
     private static final AtomicInteger LOADS = new AtomicInteger();

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A stored message, reply handler or reminder that fails delays only what has to stay behind it. */
 @Tag("real-time")
+@Tag("extended")
 class FailingStoredWorkTest {
     /** The restart backoff outlasts the test, so an entity that entered it would fail the test. */
     private static final EntitySettings SETTINGS = TestNode.PATIENT

@@ -7,9 +7,11 @@ import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The smallest forms of faults that {@code GeneratedApplicationsTest} has found. */
+@Tag("extended")
 class FoundByGeneratorTest {
     public static final class Tally extends EventSourcedEntity<Tally, Integer, Tally.Added> {
         public record Add() implements Request<Tally, Integer> {}

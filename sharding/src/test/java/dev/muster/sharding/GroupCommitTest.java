@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @SuppressWarnings("FutureReturnValueIgnored") // The kit runs every callback before it settles.
+@Tag("extended")
 class GroupCommitTest {
     private static final EntitySettings GROUPED = EntitySettings.defaults().withGroupCommit();
 

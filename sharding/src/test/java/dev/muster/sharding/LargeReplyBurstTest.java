@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** An entity works off small asks from another node much faster than their replies can be sent. */
 @Tag("real-time")
+@Tag("extended")
 class LargeReplyBurstTest {
     private static final int ASKS = 100;
     private static final byte[] CONTENT = new byte[2 << 20];

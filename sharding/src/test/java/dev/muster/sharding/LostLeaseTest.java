@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * lease.
  */
 @Tag("real-time")
+@Tag("extended")
 class LostLeaseTest {
     private ActorTestKit kit;
     private Sharding sharding;

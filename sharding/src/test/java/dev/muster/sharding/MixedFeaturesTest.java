@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Accounts pay each other directly and through reminders while handlers throw, writes are rejected, and accounts are
  * passivated, snapshotted and erased. Thread scheduling varies between runs, so the seed fixes only the requests.
  */
+@Tag("extended")
 class MixedFeaturesTest {
     private static final int ACCOUNTS = 12;
     private static final int REQUESTS = Integer.getInteger("requests", 600);

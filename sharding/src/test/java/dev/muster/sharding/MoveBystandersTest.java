@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * stops. It hosts all shards, and the callers are on the second.
  */
 @Tag("real-time")
-@Tag("slow")
+@Tag("extended")
 class MoveBystandersTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Fills the memory budget of one node. */
 @Tag("real-time")
+@Tag("extended")
 class OverloadTest {
     private static final int BUDGET_BYTES = 1 << 20;
     private static final Map<String, CompletableFuture<Void>> GATES = new ConcurrentHashMap<>();

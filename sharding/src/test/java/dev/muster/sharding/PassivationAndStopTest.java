@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests on one real node when entities are passivated or stopped, and what is logged about those that do not stop. */
 @Tag("real-time")
+@Tag("extended")
 class PassivationAndStopTest {
     private static final Duration IDLE = Duration.ofMillis(500);
     private static final int ENTITIES = 3_000;

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A node stops while one of its entities has far more requests queued than it can handle in time. */
 @Tag("real-time")
+@Tag("extended")
 class QueueHandOffTest {
     private static final int REQUESTS = 900;
 

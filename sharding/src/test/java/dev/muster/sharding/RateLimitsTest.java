@@ -15,11 +15,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("extended")
 class RateLimitsTest {
     private static final RateLimit FIVE_A_SECOND = RateLimit.perSecond("provider", 5);
     private static final RateLimit TWO_A_SECOND = RateLimit.perSecond("provider", 2);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Requests from another node wait in an entity's backlog as local ones do. */
 @Tag("real-time")
+@Tag("extended")
 class RemoteBacklogTest {
     /** Much shorter than the timeouts that the tests give to their asks. */
     private static final EntitySettings SETTINGS = EntitySettings.defaults().withAskTimeout(Duration.ofMillis(200));

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The copies that {@code once} and an outbox resend never repeat the work of the first one. */
 @SuppressWarnings("FutureReturnValueIgnored") // Some requests only set the scene.
+@Tag("extended")
 class ResentRequestsTest {
     private static final Duration SLOW = Duration.ofSeconds(20);
 

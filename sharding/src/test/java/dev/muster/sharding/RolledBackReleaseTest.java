@@ -7,10 +7,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the old release after a rollback, together with group commit and workflows. */
 @SuppressWarnings("SameNameButDifferent") // Each release has its own records of the same names.
+@Tag("extended")
 class RolledBackReleaseTest {
     static final class Old {
         record Booking(String guest) {}

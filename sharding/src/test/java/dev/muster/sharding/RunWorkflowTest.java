@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the requests that wait for the end of a workflow. */
+@Tag("extended")
 class RunWorkflowTest {
     private record Plan(String action, List<String> receipts) {
         static Plan of(String action) {

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("real-time")
+@Tag("extended")
 class ShardingTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static ActorTestKit kit;

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A node stops while the entities of its only shard are asking each other. */
 @Tag("real-time")
+@Tag("extended")
 class SiblingAsksHandOffTest {
     private static final Duration WORK = Duration.ofMillis(100);
 

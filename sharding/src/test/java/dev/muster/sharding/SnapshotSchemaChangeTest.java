@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @SuppressWarnings("SameNameButDifferent") // The releases of one entity use the same names.
 @Tag("real-time")
+@Tag("extended")
 class SnapshotSchemaChangeTest {
     private static final EntitySettings EVERY_TEN = TestNode.PATIENT.withSnapshotEvery(10);
     private static final EntitySettings FORGETFUL = EVERY_TEN.withKeptEvents(0);

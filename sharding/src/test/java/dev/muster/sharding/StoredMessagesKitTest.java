@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests outbox messages and reminders in the {@code EntityKit}. */
+@Tag("extended")
 class StoredMessagesKitTest {
     private final EntityKit<Payer> kit = EntityKit.of(Payer::new, "p");
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests on a real node that outbox messages take effect exactly once and that reminders fire. */
 @Tag("real-time")
+@Tag("extended")
 class StoredMessagesTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorTestKit node;

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node of an old release of an application and one of a new release serve the same entities. */
 @SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
 @Tag("real-time")
+@Tag("extended")
 class TwoReleasesTest {
     private final List<ActorTestKit> kits = new ArrayList<>();
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * are rejected.
  */
 @Tag("real-time")
+@Tag("extended")
 class UnfencedTypesTest {
     private static final String REASON = "stale-writes-found-at-recovery";
 

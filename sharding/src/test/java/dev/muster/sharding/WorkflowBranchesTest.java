@@ -19,11 +19,13 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests {@code parallel} and {@code forEach} steps. */
+@Tag("extended")
 class WorkflowBranchesTest {
     private final Map<String, Service> services = new TreeMap<>();
     private final List<String> undone = new ArrayList<>();

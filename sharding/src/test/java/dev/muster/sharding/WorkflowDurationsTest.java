@@ -9,11 +9,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Every duration that a workflow accepts has a defined meaning, even an extreme one. */
+@Tag("extended")
 class WorkflowDurationsTest {
     private final Service bank = new Service();
 

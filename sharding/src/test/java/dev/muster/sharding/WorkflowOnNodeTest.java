@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests workflows on a real node that passivates entities constantly. */
 @Tag("real-time")
+@Tag("extended")
 class WorkflowOnNodeTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static final Purchase.World WORLD = new Purchase.World();

@@ -23,11 +23,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that another attempt or pass neither repeats an effect nor changes a request. */
+@Tag("extended")
 class WorkflowRetriesTest {
     private final Service bank = new Service();
     private final List<String> paid = new ArrayList<>();

@@ -15,11 +15,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Signals that arrive early or cannot be kept, and releases that change a {@code waitFor} step. */
+@Tag("extended")
 class WorkflowSignalsTest {
     private final Service quotes = new Service();
     private final AtomicInteger release = new AtomicInteger(1);

@@ -12,11 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests in virtual time how workflows handle rejections, deadlines, restarts and code changes. */
+@Tag("extended")
 class WorkflowTest {
     private static final Transfer.Plan PLAN = new Transfer.Plan("ann", "bob", 5);
 

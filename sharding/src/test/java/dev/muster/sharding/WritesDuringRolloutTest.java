@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** An entity tries to store an event that the previous release, whose members are still serving, cannot read. */
 @SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
 @Tag("real-time")
+@Tag("extended")
 class WritesDuringRolloutTest {
     private ActorTestKit kit;
     private Sharding sharding;

@@ -8,11 +8,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks the join-semilattice and delta laws on states that three replicas reach through random writes of every type.
  */
+@Tag("extended")
 class ShardTest {
     private static final int SEEDS = Seeds.share(1000);
     private static final int REPLICAS = 3;

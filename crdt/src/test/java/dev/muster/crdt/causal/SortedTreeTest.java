@@ -6,8 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class SortedTreeTest {
     @Test
     void a_tree_behaves_like_a_sorted_set_and_snapshots_do_not_change() {

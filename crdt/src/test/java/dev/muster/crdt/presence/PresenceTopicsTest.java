@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests two nodes whose stores the test synchronizes directly. */
+@Tag("extended")
 class PresenceTopicsTest {
     private static final Duration HIDE_AFTER = Duration.ofSeconds(5);
 

@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link LoadSchedule}, and verifies that it fails under rules that work only in a cluster that falls quiet. */
+@Tag("extended")
 class ConvergenceUnderLoadTest {
     private static final int FIRST_SEED = Integer.getInteger("muster.crdt.seed", 0);
     private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", Seeds.share(100));

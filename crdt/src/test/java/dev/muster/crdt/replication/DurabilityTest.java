@@ -35,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests durable keys in a simulated cluster. */
+@Tag("extended")
 class DurabilityTest {
     private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", Seeds.share(18));
 

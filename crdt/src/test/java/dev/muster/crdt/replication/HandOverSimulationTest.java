@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("extended")
 class HandOverSimulationTest {
     private static final int FIRST_SEED = Integer.getInteger("muster.crdt.seed", 0);
 

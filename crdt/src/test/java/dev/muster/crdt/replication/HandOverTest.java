@@ -32,11 +32,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the cases that {@link HandOverSchedule} does not reach. */
+@Tag("extended")
 class HandOverTest {
     private static final Key STOCK = new Key("stock", Key.Type.BOUNDED_COUNTER);
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates clusters large enough that members relay changes for each other. */
+@Tag("extended")
 class RelayTest {
     private static final int SEEDS = Integer.getInteger("muster.crdt.seeds", 2);
     private static final int NODES = PeerOverlay.MAX_FULL_MESH_SIZE + 4;

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the cost of replication and its behavior with new, unresponsive and departed nodes. */
+@Tag("extended")
 class ReplicationTest {
     private static final Key LARGE = new Key("large", Key.Type.SET);
 

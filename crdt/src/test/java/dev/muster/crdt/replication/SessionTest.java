@@ -18,9 +18,11 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests session tokens for a user whose successive requests reach different nodes. */
+@Tag("extended")
 class SessionTest {
     private static final Key CART = new Key("cart", Key.Type.SET);
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

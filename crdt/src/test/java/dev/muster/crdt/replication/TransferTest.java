@@ -27,11 +27,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests joins and flushes that move much data, with the limits of production. */
+@Tag("extended")
 class TransferTest {
     private static final int ELEMENTS = 20_000;
     private static final int ELEMENT_BYTES = 200;

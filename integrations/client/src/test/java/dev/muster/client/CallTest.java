@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("real-time")
+@Tag("extended")
 class CallTest extends FakeServerFixture {
     private static final String EARLIER_HEADERS = "\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff";
     private static final Counter.Add ADD = new Counter.Add(1);

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link OutsideProgram} with only the class path that Maven resolves for users of this artifact. */
 @Tag("real-time")
+@Tag("extended")
 class RuntimeClassPathTest extends FakeServerFixture {
     private static URLClassLoader isolated;
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 @Tag("real-time")
+@Tag("extended")
 class WatchTest extends FakeServerFixture {
     /** Ends a chunked response properly, as a node does when it stops. */
     private static final FakeServer.Step END = chunk("");

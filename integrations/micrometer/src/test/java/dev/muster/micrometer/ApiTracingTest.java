@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A request to the HTTP API joins its caller's trace. The API has a hook, so each ask is sent from another thread. */
 @Tag("real-time")
+@Tag("extended")
 class ApiTracingTest {
     private static final Traces TRACES = new Traces(Sampler.parentBased(Sampler.alwaysOn()));
     private static final String CALLER_SPAN = "00f067aa0ba902b7";

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class MusterTracingTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Traces TRACES = new Traces(Sampler.alwaysOn());

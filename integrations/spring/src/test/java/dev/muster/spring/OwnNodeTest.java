@@ -10,6 +10,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 @Tag("real-time")
+@Tag("extended")
 class OwnNodeTest {
     @Test
     void no_node_is_created_if_the_application_defines_its_own() {

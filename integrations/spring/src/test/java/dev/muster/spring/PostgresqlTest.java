@@ -36,6 +36,7 @@ import org.springframework.util.ClassUtils;
 
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlTest {
     private static final String POSTGRESQL = "--muster.store=postgresql";
     private static final String MYSQL = "--spring.datasource.url=jdbc:mysql://127.0.0.1/shop?password=hunter2";

@@ -13,6 +13,7 @@ import dev.muster.spring.settings.TestProperties;
 import dev.muster.spring.test.AutoConfigureTestNode;
 import java.time.Duration;
 import java.time.ZoneOffset;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -22,6 +23,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 
+@Tag("extended")
 class SingletonBeansTest {
     @EntityComponent
     static final class Clock extends Entity<Clock> {

@@ -22,6 +22,7 @@ import org.springframework.context.annotation.Scope;
 
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("real-time")
+@Tag("extended")
 class StartFailuresTest {
     private final CapturedOutput output;
 

@@ -2,10 +2,12 @@ package dev.muster.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.mock.env.MockEnvironment;
 
+@Tag("extended")
 class UnaskedCassandraFilterTest {
     @ParameterizedTest(name = "{0} => {1}")
     @CsvSource({"muster.store, false", "spring.cassandra.keyspace-name, true"})

@@ -14,6 +14,7 @@ import dev.muster.spring.test.AutoConfigureTestNode;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
@@ -23,6 +24,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.mock.env.MockEnvironment;
 
+@Tag("extended")
 class ViewBeansTest {
     private final ApplicationContextRunner withoutNode = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(MusterAutoConfiguration.class))

@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Compares Muster's strategies with their Pekko equivalents. Every difference must have one of the reasons in
  * {@link Departure} (ADR 10).
  */
+@Tag("extended")
 class PekkoStrategyComparisonTest {
     private static final int ALL_UP_TO = 3;
     private static final int SAMPLES = 4_000;

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class LivenessConnectionTest {
     private final ActorSystem system =
             ActorSystem.create("lifeline", ConfigFactory.parseString("pekko.loglevel = ERROR"));

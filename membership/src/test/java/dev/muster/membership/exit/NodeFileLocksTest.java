@@ -16,6 +16,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class NodeFileLocksTest {
     @TempDir
     Path directory;

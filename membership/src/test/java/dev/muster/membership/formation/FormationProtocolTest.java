@@ -16,12 +16,14 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests node A with the DNS contact points A, B and C, of which two are required. The confirmation timeout is 4 s, and
  * an attempt lasts 1 s.
  */
+@Tag("extended")
 class FormationProtocolTest {
     private static final long MILLIS = 1_000_000L;
     private static final long START = Long.MAX_VALUE - 3_000 * MILLIS; // The clock overflows during the test.

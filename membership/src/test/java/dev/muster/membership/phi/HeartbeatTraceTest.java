@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
  * bounded level is calibrated up to 4, which corresponds to two bursts of pings. Above that, the remaining mistakes
  * come from losses that outlast the retransmission timeout.
  */
+@Tag("extended")
 class HeartbeatTraceTest {
     private static final double[] LEVELS = {1, 2, 4, 8, 10, 12, 16};
     private static final int BEATS = 400_000;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that listeners and callbacks cannot block the publishing thread, which also renews the lease. */
 @Tag("real-time")
+@Tag("extended")
 class DowningExtensionTest {
     private final PlainNodes nodes = new PlainNodes();
     private final DowningExtension downing = DowningExtension.get(nodes.start(""));

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a plain Pekko application that configures {@link MusterDowning} as its downing provider. */
 @Tag("real-time")
+@Tag("extended")
 class MusterDowningTest {
     private static final String DOWNING =
             PlainNodes.ADOPTED + "pekko.cluster.downing-provider-class = \"" + MusterDowning.class.getName() + "\"\n";

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class ClusterPacerTest {
     /** Pekko's own timers never fire during a test, so that all progress is due to the pacer's ticks of 100 ms. */
     private static final String PACED = PlainNodes.ADOPTED + """

@@ -28,8 +28,10 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class PacketCodecTest {
     private static final int PACKET_BYTES = 1_400;
     private static final long MAX_ALLOCATED_BYTES = 64 * 1_024;

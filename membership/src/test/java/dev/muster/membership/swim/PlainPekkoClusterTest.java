@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a plain Pekko application that only configures the SWIM failure detector. */
 @Tag("real-time")
+@Tag("extended")
 class PlainPekkoClusterTest {
     /**
      * Tolerates a minute of missing Pekko heartbeats, so that any unreachable member must have been detected by SWIM.

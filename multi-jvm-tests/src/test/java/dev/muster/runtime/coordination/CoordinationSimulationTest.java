@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Simulates locks and cells. It is in this module because it needs the test kit's linearizability checker. */
+@Tag("extended")
 class CoordinationSimulationTest {
     private static final int FEW_SEEDS = Seeds.share(1_000);
     private static final int SEEDS = 10_000;

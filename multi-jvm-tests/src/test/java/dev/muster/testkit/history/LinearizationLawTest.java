@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the linearization search with a brute-force search over all orders. */
+@Tag("extended")
 class LinearizationLawTest {
     private static final int SEEDS = 30_000;
 

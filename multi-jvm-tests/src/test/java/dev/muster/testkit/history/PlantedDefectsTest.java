@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests that histories of correct objects pass, and that a defect injected mid-run is detected and named in the
  * evidence.
  */
+@Tag("extended")
 class PlantedDefectsTest {
     private static final int PASSING_SEEDS = 200;
     private static final int SEEDS = 60;

@@ -2,11 +2,13 @@ package dev.muster.testkit.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that lagging replicas pass if they eventually converge, and that defective replicas fail. */
+@Tag("extended")
 class ReplicaDefectsTest {
     private static final int SEEDS = 100;
     private static final int STEPS = 150;

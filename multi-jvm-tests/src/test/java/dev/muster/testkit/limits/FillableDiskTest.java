@@ -22,6 +22,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class FillableDiskTest {
     private static final int MEBIBYTE = 1024 * 1024;
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class OverlayTest {
     private static final List<String> FLAGS = List.of("-XX:SharedArchiveFile=some.jsa");
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "reads the states of threads from /proc")
+@Tag("extended")
 class PauseTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class RemoteObjectTest {
     /** An example of a remote interface, as a test would define it. */
     private interface Counting {

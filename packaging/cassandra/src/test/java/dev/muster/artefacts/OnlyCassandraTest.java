@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs with only the class path that this artifact provides. */
 @Tag("real-time")
+@Tag("extended")
 class OnlyCassandraTest {
     @Test
     void a_node_stores_states_and_events_in_cassandra() throws Exception {

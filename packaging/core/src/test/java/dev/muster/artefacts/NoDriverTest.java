@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs with only the class path that this artifact provides, which has no store driver. */
 @Tag("real-time")
+@Tag("extended")
 class NoDriverTest {
     @TempDir
     private Path folder;

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs with only the class path that this artifact provides. */
 @Tag("real-time")
+@Tag("extended")
 class OnlyPostgresqlTest {
     @Test
     void a_restarted_node_finds_the_stored_data() {

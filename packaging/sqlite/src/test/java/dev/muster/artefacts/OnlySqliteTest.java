@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs with only the class path that this artifact provides. */
 @Tag("real-time")
+@Tag("extended")
 class OnlySqliteTest {
     @Test
     void a_restarted_node_finds_the_stored_data(@TempDir Path data) {

@@ -25,11 +25,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Interrupts an erasure at each of its requests in turn, and lets another node finish it. */
+@Tag("extended")
 class ErasureProtocolTest {
     private static final String ID = "Type|a";
     private static final long PARTITION_EVENTS = 10_000;

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * Simulates thousands of schedules in which several journals compete for one id, on a store whose responses are delayed
  * or lost.
  */
+@Tag("extended")
 class FencedLogTest {
     private static final int SEEDS = Seeds.share(10_000);
     private static final int PARTITION_EVENTS = 3;

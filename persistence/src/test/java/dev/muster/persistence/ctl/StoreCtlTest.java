@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class StoreCtlTest {
     private static final Map<String, String> POSTGRESQL_NODE = Map.of("MUSTER_STORE", "postgresql");
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Gives a store fewer connections than it has workers, through its setting and through its role's limit. */
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlConnectionLimitTest {
     private final CompletableFuture<Boolean> unblocked = new CompletableFuture<>();
     private final AtomicInteger blockedTasks = new AtomicInteger();

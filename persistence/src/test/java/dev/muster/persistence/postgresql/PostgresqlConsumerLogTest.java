@@ -7,6 +7,7 @@ import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Tag;
 
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlConsumerLogTest extends ConsumerLogContract {
 
     @Override

@@ -5,6 +5,7 @@ import dev.muster.persistence.EventLogContract;
 import org.junit.jupiter.api.Tag;
 
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlEventLogTest extends EventLogContract {
     @Override
     protected Config journal() {

@@ -29,6 +29,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Counts the statements that events cost a node with waiting readers, in a cluster whose other members are idle. */
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlLogCostTest {
     private static final int SHARES = 16;
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that every committed batch gets a log position, although polls scan only the end of {@code pending}. */
+@Tag("extended")
 class PostgresqlNumberingTest {
     private static final String SETTLED = "SELECT settled FROM muster.log_progress";
     private static final String LOGGED = "SELECT count(*) FROM muster.log";

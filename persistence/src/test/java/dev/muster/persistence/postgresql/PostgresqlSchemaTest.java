@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /** Upgrades a schema that has version 1. */
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlSchemaTest {
     private static final String UPGRADE = PostgresqlSchema.upgradeScript("muster");
     private static final String COUNT_STATISTICS =

@@ -5,6 +5,7 @@ import dev.muster.persistence.StateStoreContract;
 import org.junit.jupiter.api.Tag;
 
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlStateStoreTest extends StateStoreContract {
     @Override
     protected Config stateStore() {

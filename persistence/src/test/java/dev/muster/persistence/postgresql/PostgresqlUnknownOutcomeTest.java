@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Breaks the connection of a write, before or after the server has received it. */
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlUnknownOutcomeTest {
     private final String id = "Unknown|" + UUID.randomUUID();
     private FaultyProxy proxy;

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Calls the functions that create a row with its first write, and those that log the changes of states. */
+@Tag("extended")
 class PostgresqlWriteFunctionsTest {
     private static final String NO_WAKEUP = "NULL, NULL, NULL, NULL";
 

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class SqliteConsumerLogTest extends ConsumerLogContract {
     @TempDir
     static Path folder;

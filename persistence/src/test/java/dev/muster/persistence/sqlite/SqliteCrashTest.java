@@ -29,6 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("real-time")
+@Tag("extended")
 class SqliteCrashTest {
     private static final int ACKNOWLEDGED = 500;
 

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class SqliteEventLogTest extends EventLogContract {
     @TempDir
     static Path folder;

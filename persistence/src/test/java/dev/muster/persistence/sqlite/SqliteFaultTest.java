@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a node's errors and health while its journal file is not writable, and its recovery afterward. */
 @Tag("real-time")
+@Tag("extended")
 class SqliteFaultTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("real-time")
+@Tag("extended")
 class SqliteFileTest {
     @TempDir
     Path folder;

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class SqliteWitnessTest extends WitnessContract {
     private static final Duration SOON = Duration.ofMinutes(1);
 

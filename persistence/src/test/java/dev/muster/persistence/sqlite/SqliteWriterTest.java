@@ -33,6 +33,7 @@ import org.sqlite.SQLiteErrorCode;
 
 /** Tests that need a single batch queue their tasks before they start the writer. */
 @Tag("real-time")
+@Tag("extended")
 class SqliteWriterTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * the command-line tool, in its own module.
  */
 @Tag("real-time")
+@Tag("extended")
 class AdminRoutesTest {
     private static final String TOKEN = "0123456789abcdef";
     private static final HttpClient CLIENT = HttpClient.newHttpClient();

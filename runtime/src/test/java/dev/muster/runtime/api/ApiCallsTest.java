@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Calls that reach an entity, and the limits on them. */
 @Tag("real-time")
+@Tag("extended")
 class ApiCallsTest {
     private static ShopApi shop;
     private static ApiHandler api;

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The HTTP protocol, as a client on a real socket sees it. */
 @Tag("real-time")
+@Tag("extended")
 class ApiServerTest {
     private static final String ADD_ONE = "{\"by\":1}";
     private static final Semaphore STALLED = new Semaphore(0);

@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("extended")
 class SettingsReaderTest {
     private static final Config NOTHING = ConfigFactory.empty();
     private static final Config NAME = ConfigFactory.parseString("muster.cluster-name = demo");

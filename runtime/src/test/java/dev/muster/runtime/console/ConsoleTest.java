@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the HTTP routes of the console on real nodes. Rendering in a browser is tested with the demo. */
 @Tag("real-time")
+@Tag("extended")
 class ConsoleTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String TOKEN = "0123456789abcdef";

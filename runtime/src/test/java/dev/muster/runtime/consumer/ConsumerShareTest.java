@@ -36,6 +36,7 @@ import org.sqlite.SQLiteDataSource;
  * consumer function.
  */
 @Tag("real-time")
+@Tag("extended")
 class ConsumerShareTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.SQLiteDataSource;
 
 /** Skips events on a real node. All three kinds of consumer fail on a negative amount. */
+@Tag("extended")
 class ConsumerSkipTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.SQLiteDataSource;
 
 @Tag("real-time")
+@Tag("extended")
 class ConsumersTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1));
     private static final Duration PATIENCE = Duration.ofMinutes(1);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs consumers in an {@link ApplicationKit}. */
+@Tag("extended")
 class SimulatedConsumersTest {
     private static final List<String> ORDERS = List.of("a", "b", "c");
 

@@ -21,9 +21,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Erases entities while consumers run in an {@link ApplicationKit}. */
+@Tag("extended")
 class SimulatedErasuresTest {
     /** A projection that records its calls. It fails on a negative amount, and blocks on a zero. */
     private static final class Recorder {

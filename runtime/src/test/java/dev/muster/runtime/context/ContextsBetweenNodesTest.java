@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("real-time")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("extended")
 class ContextsBetweenNodesTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 

@@ -33,9 +33,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rules of request contexts, in the test kits. */
+@Tag("extended")
 class RequestContextTest {
     private static final RequestContext ANN = RequestContext.of("user", "ann").with("tenant", "acme");
     private static final RequestContext BOB = RequestContext.of("user", "bob").with("tenant", "other");

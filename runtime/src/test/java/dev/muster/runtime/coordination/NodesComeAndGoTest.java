@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class NodesComeAndGoTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests locks, leader election and cells on a single node that hosts no application entities. */
 @Tag("real-time")
+@Tag("extended")
 class SingleNodeCoordinationTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** A node shakes hands with itself, while the test decides when its store answers. */
 @Tag("real-time")
+@Tag("extended")
 class JoinHandshakeTest {
     private static final Hello.Response HELLO = new Hello.Response(
             "demo",

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * old.
  */
 @Tag("real-time")
+@Tag("extended")
 class UpgradeGuardTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final String HELLO_ACTOR = "muster-hello";

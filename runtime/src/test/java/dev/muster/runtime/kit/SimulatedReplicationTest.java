@@ -18,11 +18,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks that replicas cost nothing while they are idle, and still do on time what is due. */
+@Tag("extended")
 class SimulatedReplicationTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration TIME_TO_LIVE = Duration.ofMinutes(16);

@@ -52,6 +52,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Watches, event feeds and topics on two real nodes. A subscriber on each covers the local and the remote path. */
 @Tag("real-time")
+@Tag("extended")
 class LiveUpdatesOnTwoNodesTest {
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(Duration.ofMinutes(1));
     private static final AtomicInteger IDS = new AtomicInteger();

@@ -10,8 +10,10 @@ import dev.muster.sharding.Update;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class LiveUpdatesUnderFaultsTest {
     private static Node.Builder application() {
         return Node.named("live").entity(Tally.class, Tally::new).topics();

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class NodeShutdownTest {
     /** Much shorter than the 30-minute timeout of the shutdown phase that hangs. */
     private static final Duration SOON = Duration.ofMinutes(2);

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 
 @Tag("real-time")
+@Tag("extended")
 class SchemaChangesOnPostgresqlTest extends SchemaChangesTest {
     private String url;
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @SuppressWarnings("SameNameButDifferent") // Each release has its own records of the same names.
 @Tag("real-time")
+@Tag("extended")
 class SchemaChangesTest {
     private static final EntitySettings SETTINGS = EntitySettings.defaults().withSnapshotEvery(1);
     private static final List<String> IDS =

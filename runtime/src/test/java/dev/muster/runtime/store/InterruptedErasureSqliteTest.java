@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class InterruptedErasureSqliteTest extends InterruptedErasureContract {
     private static final String TRIGGER = """
             CREATE TRIGGER IF NOT EXISTS limit_%s BEFORE UPDATE OF %s ON %1$s BEGIN

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 @Tag("real-time")
+@Tag("extended")
 class CertificateReloaderTest {
     private static TestCertificates authorities;
 

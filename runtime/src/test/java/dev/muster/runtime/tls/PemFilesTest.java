@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests PEM files written by the real OpenSSL 3. Every node certificate is signed by an intermediate authority. */
 @Tag("real-time")
+@Tag("extended")
 class PemFilesTest {
     private static final String PASSWORD = "not-a-secret";
     private static final String P256 = "ec -pkeyopt ec_paramgen_curve:P-256";

@@ -48,6 +48,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * flight. The tests of one store share a node, and each uses entities of its own.
  */
 @Tag("real-time")
+@Tag("extended")
 class ReleasedStoresTest {
     @Nested
     class SqliteOf9d59e53 extends WithEntities {

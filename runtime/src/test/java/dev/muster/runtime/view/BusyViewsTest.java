@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Views of more workflows in large fan-outs than a table's position can list. */
+@Tag("extended")
 class BusyViewsTest {
     private static final int MAILINGS = 220;
 

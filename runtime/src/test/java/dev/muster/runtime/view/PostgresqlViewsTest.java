@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
 @Tag("real-time")
+@Tag("extended")
 class PostgresqlViewsTest extends NodeViewsContract {
     private String url;
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.postgresql.ds.PGSimpleDataSource;
 
 @Tag("real-time")
+@Tag("extended")
 class SqliteViewsTest extends NodeViewsContract {
     @TempDir
     private Path data;

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class EventRoutesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class EventStreamTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int MAX_STREAMS = 100;

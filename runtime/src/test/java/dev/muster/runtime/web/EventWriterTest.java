@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class EventWriterTest {
     private static final Duration NEVER = Duration.ofDays(1);
     private static final ServerSentEvent ONE = new ServerSentEvent(null, null, "1", null);

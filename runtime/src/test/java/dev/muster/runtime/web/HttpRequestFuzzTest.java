@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * JAZZER_FUZZ=1}, Jazzer mutates them.
  */
 @Tag("real-time")
+@Tag("extended")
 class HttpRequestFuzzTest {
     private static final Pattern HEAD =
             Pattern.compile("HTTP/1\\.1 (\\d{3}) [ -~]*\r\n((?:[\\w-]+: [^\r\n]*\r\n)*)\r\n");

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class PresenceStreamTest {
     private static final String ANN = "[{\"key\":\"ann\",\"sessions\":[{}]}]";
     private static final AtomicInteger ROOMS = new AtomicInteger();

@@ -16,9 +16,11 @@ import java.util.Map;
 import java.util.concurrent.Flow;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Asks for streams as a page behind a balancer does, whose requests and socket reach different nodes. */
+@Tag("extended")
 class SocketTicketsTest {
     private static final String OFFER = "text/event-stream; muster-socket=1";
     private static final HttpClient HTTP =

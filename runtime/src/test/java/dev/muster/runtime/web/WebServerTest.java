@@ -39,6 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("real-time")
+@Tag("extended")
 class WebServerTest {
     /** A response size, in bytes, that exceeds the socket buffers of a connection. */
     private static final int LARGE = 32 << 20;

@@ -12,12 +12,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests who may use the demo's controls, on a cluster without nodes. The browser tests check their effects. */
+@Tag("extended")
 class ControlServerTest {
     private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
     private final HttpClient http =

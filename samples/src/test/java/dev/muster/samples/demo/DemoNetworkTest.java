@@ -16,8 +16,10 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class DemoNetworkTest {
     private final Noted noted = new Noted();
     private final DemoNetwork network = DemoNetwork.of(noted);

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class ExpectedRangeTest {
     private static final ClickCounts KILLED = new ClickCounts(5, 1);
     private static final ClickCounts SURVIVOR = new ClickCounts(20, 2);

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the {@code muster} script in a shell. */
 @Tag("real-time")
+@Tag("extended")
 class LaunchScriptTest {
     private static final Path SCRIPT = Path.of("..", "muster").toAbsolutePath().normalize();
 

@@ -9,9 +9,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the demo page works with a strict content security policy and with a screen reader. */
+@Tag("extended")
 class PageTest {
     private static final Pattern SCRIPT = Pattern.compile("<script\\b[^>]*>([^<]*)</script>");
     private static final Pattern ELEMENT_BY_ID = Pattern.compile("(?:element|setText|setChildren)\\(\"([a-z-]+)\"");

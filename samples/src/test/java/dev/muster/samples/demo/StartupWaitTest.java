@@ -12,8 +12,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class StartupWaitTest {
     private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
     private final CompletableFuture<String> startup = new CompletableFuture<>();

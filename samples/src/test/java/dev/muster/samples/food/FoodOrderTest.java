@@ -20,6 +20,7 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class FoodOrderTest {
     private static final FoodOrder.Plan BY_CARD = new FoodOrder.Plan(1800, false, List.of("ann", "bob"), "");
 

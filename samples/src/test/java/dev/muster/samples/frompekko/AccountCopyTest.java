@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Copies what the real behavior has stored through the real JDBC plugin, on H2 and with a read-only role. */
+@Tag("extended")
 class AccountCopyTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int BATCH_SIZE = 3;

@@ -9,8 +9,10 @@ import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntityRef;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class RoomsTest {
     @Test
     void questions_change_only_while_somebody_is_present() {

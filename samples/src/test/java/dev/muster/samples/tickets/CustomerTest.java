@@ -3,8 +3,10 @@ package dev.muster.samples.tickets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.EntityKit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class CustomerTest {
     @Test
     void negative_and_overflowing_amounts_leave_the_balance_unchanged() {

@@ -9,8 +9,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class OrderTest {
     private static final TreeSet<String> SEATS = new TreeSet<>(List.of("A1", "A2"));
     private final EntityKit<Order> order = EntityKit.of(() -> new Order(PaymentProvider.STAND_IN), "1");

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the whole shop, with its saga and its consumer, in virtual time. */
+@Tag("extended")
 class TicketShopSimulationTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 

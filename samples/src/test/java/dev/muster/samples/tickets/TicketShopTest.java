@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the whole shop on one node. */
 @Tag("real-time")
+@Tag("extended")
 class TicketShopTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 

@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
  * Explores every interleaving of small scenarios. Messages must be handled in order and at most once, none may be lost
  * without a crash or held forever, and an entity may have only one live activation.
  */
+@Tag("extended")
 class ExplorerTest {
     private static final Logger LOG = LoggerFactory.getLogger(ExplorerTest.class);
     private static final List<Integer> ONE_ON_EACH = List.of(0, 1);

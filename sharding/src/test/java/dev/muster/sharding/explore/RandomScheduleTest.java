@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
  * Runs eight senders, four nodes and fifty entities through passivations, completed and abandoned hand-offs, restarts
  * and stalls. No message may be lost, reordered or duplicated.
  */
+@Tag("extended")
 class RandomScheduleTest {
     private static final Logger LOG = LoggerFactory.getLogger(RandomScheduleTest.class);
     private static final int ANY = Integer.MAX_VALUE;

@@ -44,6 +44,7 @@ import scala.Option;
  * allocates shards 1, 2 and 3 pending.
  */
 @Tag("real-time")
+@Tag("extended")
 class CoordinatorActorTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

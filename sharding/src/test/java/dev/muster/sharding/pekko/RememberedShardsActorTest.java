@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** The test acts as the coordinator and as the stored list, which contains shard 0. */
 @Tag("real-time")
+@Tag("extended")
 class RememberedShardsActorTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

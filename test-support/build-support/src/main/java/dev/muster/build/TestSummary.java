@@ -27,8 +27,9 @@ import javax.xml.stream.XMLStreamReader;
 
 /**
  * Reads the reports of a build and prints the most expensive classes, the slowest tests, the tests that passed only on
- * a rerun, and the skipped tests with their reasons. Maven runs it early in the build, and it prints when Maven exits,
- * so the summary comes last in whatever order the modules finish, and also after a failure.
+ * a rerun, the skipped tests with their reasons, the tiers that did not run, and the output of the failed tests. Maven
+ * runs it early in the build, and it prints when Maven exits, so the summary comes last in whatever order the modules
+ * finish, and also after a failure.
  *
  * <p>With {@code --require-smoke-tests} it instead checks at once that no integration test was skipped, for whatever
  * reason.
@@ -40,8 +41,12 @@ public final class TestSummary {
     private static final String NO_REASON = "no reason was given";
     private static final String REQUIRE_SMOKE_TESTS = "--require-smoke-tests";
 
+    /** A system property, because each module runs this class in a class loader of its own. */
+    private static final String IS_SCHEDULED = "muster.test-summary.scheduled";
+
     private final List<TestResult> results = new ArrayList<>();
     private final Map<String, ClassCost> costs = new TreeMap<>();
+    private final List<FailureOutput> failures = new ArrayList<>();
 
     /**
      * The result of one test.
@@ -61,26 +66,29 @@ public final class TestSummary {
      * Prints the summary when this JVM exits.
      *
      * @param arguments the checkout directory; the start time of the build in ISO 8601, so that older reports are
-     *     ignored; and optionally {@code --require-smoke-tests}
+     *     ignored; and either the options of {@link TestSelection} or {@code --require-smoke-tests}
      * @throws IOException if a report cannot be read
      */
     public static void main(String[] arguments) throws IOException {
         Instant buildStart = arguments.length > 1 ? Instant.parse(arguments[1]) : Instant.EPOCH;
         Path root = Path.of(arguments.length > 0 ? arguments[0] : ".");
         if (!List.of(arguments).contains(REQUIRE_SMOKE_TESTS)) {
-            printAtExit(root, buildStart);
+            printAtExit(root, buildStart, TestSelection.parse(arguments));
         } else if (!checkSmokeTests(root, buildStart, System.out)) {
             System.exit(1);
         }
     }
 
-    private static void printAtExit(Path root, Instant buildStart) {
+    private static void printAtExit(Path root, Instant buildStart, TestSelection selection) {
+        if (System.setProperty(IS_SCHEDULED, "true") != null) {
+            return;
+        }
         // Maven closes this class loader and replaces System.out before it exits.
-        var unused = List.of(TestSummary.class.getNestMembers(), ClassCost.class);
+        var unused = List.of(TestSummary.class.getNestMembers(), ClassCost.class, FailureOutput.class);
         PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, Charset.defaultCharset());
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             try {
-                print(root, buildStart, out);
+                print(root, buildStart, selection, out);
             } catch (IOException e) {
                 out.println("Failed to summarize the tests: " + e.getMessage());
             }
@@ -100,8 +108,15 @@ public final class TestSummary {
     }
 
     /** Prints the summary of the reports under {@code root} that were written since the build started. */
-    static void print(Path root, Instant buildStart, PrintStream out) throws IOException {
-        read(root, buildStart, directory -> true).print(out);
+    static void print(Path root, Instant buildStart, TestSelection selection, PrintStream out) throws IOException {
+        TestSummary summary = read(root, buildStart, directory -> true);
+        if (!summary.results.isEmpty()) {
+            summary.print(out);
+            selection.describeOmissions().forEach(out::println);
+        }
+        for (FailureOutput failure : summary.failures) {
+            failure.print(out);
+        }
     }
 
     private static TestSummary read(Path root, Instant buildStart, Predicate<Path> isIncluded) throws IOException {
@@ -110,12 +125,19 @@ public final class TestSummary {
                 findReportDirectories(root).stream().filter(isIncluded).toList()) {
             String module =
                     root.relativize(directory.resolve("../..").normalize()).toString();
-            for (Path report : listReportsSince(directory, buildStart)) {
+            List<Path> reports = listReportsSince(directory, buildStart);
+            for (Path report : reports) {
                 String name = report.getFileName().toString();
                 if (directory.endsWith(ClassCost.DIRECTORY)) {
                     summary.costs.put(suiteName(module, name), ClassCost.read(report));
                 } else if (name.startsWith("TEST-") && name.endsWith(".xml")) {
                     summary.readReport(module, report);
+                } else if (name.endsWith(FailureOutput.FILE_SUFFIX)) {
+                    String type = name.replaceFirst("[$-].*", "");
+                    if (!reports.contains(directory.resolve("TEST-" + type + ".xml"))) {
+                        summary.failures.add(
+                                new FailureOutput(suiteName(module, type) + ", which did not finish", "", report));
+                    }
                 }
             }
         }
@@ -154,7 +176,7 @@ public final class TestSummary {
             while (xml.hasNext()) {
                 if (xml.next() == XMLStreamReader.START_ELEMENT
                         && xml.getLocalName().equals("testcase")) {
-                    results.add(parseTestCase(module, xml));
+                    results.add(parseTestCase(module, report, xml));
                 }
             }
         } catch (XMLStreamException broken) {
@@ -162,14 +184,16 @@ public final class TestSummary {
         }
     }
 
-    /** Parses a {@code testcase} element and consumes it up to its end tag. */
-    private static TestResult parseTestCase(String module, XMLStreamReader xml) throws XMLStreamException {
+    /** Parses a {@code testcase} element up to its end tag, and records its output if it has failed. */
+    private TestResult parseTestCase(String module, Path report, XMLStreamReader xml) throws XMLStreamException {
         String type = attribute(xml, "classname");
         String method = attribute(xml, "name");
         String suite = suiteName(module, type);
         double seconds = Double.parseDouble("0" + attribute(xml, "time").replace(",", ""));
         Optional<String> flaky = Optional.empty();
         Optional<String> skipped = Optional.empty();
+        boolean hasFailed = false;
+        StringBuilder output = new StringBuilder();
         while (xml.next() != XMLStreamReader.END_ELEMENT || !xml.getLocalName().equals("testcase")) {
             if (xml.isStartElement()) {
                 String element = xml.getLocalName();
@@ -177,10 +201,20 @@ public final class TestSummary {
                     flaky = Optional.of(parseReason(xml));
                 } else if (element.equals("skipped")) {
                     skipped = Optional.of(parseReason(xml));
+                } else if (element.equals("failure") || element.equals("error")) {
+                    hasFailed = true;
+                } else if (hasFailed && element.startsWith("system-")) {
+                    output.append(xml.getElementText());
                 }
             }
         }
-        return new TestResult(suite, method.isEmpty() ? "" : "." + method, seconds, flaky, skipped);
+        String name = method.isEmpty() ? "" : "." + method;
+        if (hasFailed) {
+            String file =
+                    report.getFileName().toString().replaceFirst("TEST-(.*)\\.xml", "$1") + FailureOutput.FILE_SUFFIX;
+            failures.add(new FailureOutput(suite + name, output.toString(), report.resolveSibling(file)));
+        }
+        return new TestResult(suite, name, seconds, flaky, skipped);
     }
 
     /**
@@ -239,7 +273,9 @@ public final class TestSummary {
             out.println("Skipped, fully or in part: " + reason);
             suites.forEach(suite -> out.println("  " + suite));
         });
-        out.println("Tests that are tagged slow or chaos run only with -Pslow or -Pchaos; see CONTRIBUTING.md.");
+        long skipped =
+                results.stream().filter(test -> test.skipped().isPresent()).count();
+        out.println("Tests run: " + (results.size() - skipped) + ", skipped: " + skipped + ".");
     }
 
     private void printCosts(PrintStream out) {

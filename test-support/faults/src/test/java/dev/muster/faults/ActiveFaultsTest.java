@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class ActiveFaultsTest {
     private static final List<String> NAMES = List.of("n1", "n2", "n3");
     private static final long SECOND = 1_000_000_000;

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class MeterTest {
     @Test
     void a_meter_counts_duplicate_reordered_and_corrupt_messages() throws InterruptedException {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("real-time")
+@Tag("extended")
 class ChildJvmTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String END = "(end)";

@@ -3,10 +3,12 @@ package dev.muster.ctl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("extended")
 class ApiAttemptTest {
     @ParameterizedTest
     @ValueSource(ints = {400, 403, 404, 409, 422})

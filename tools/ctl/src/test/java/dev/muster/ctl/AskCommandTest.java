@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code ask} against a real node. */
 @Tag("real-time")
+@Tag("extended")
 class AskCommandTest {
     @TempDir
     static Path directory;

@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the retries and exit codes of {@code ask} against a server that gives scripted responses. */
 @Tag("real-time")
+@Tag("extended")
 class AskFailuresTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     private static final HttpHandler DISCONNECT = exchange -> exchange.close();

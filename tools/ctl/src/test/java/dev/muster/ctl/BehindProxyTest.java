@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the command against a fake server that acts as a proxy or a security filter in front of a node. */
 @Tag("real-time")
+@Tag("extended")
 class BehindProxyTest {
     private record Response(int status, String contentType, String body) {}
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the command against a fake server whose response each test sets. */
 @Tag("real-time")
+@Tag("extended")
 class CtlTest {
     private static final String HARMFUL = "a\u001b[31m\n\r\t\u009b\u202e\u2028\udb40\udc41ä";
     private static final String TOKEN = "Bearer 0123456789abcdef0123456789abcdef";

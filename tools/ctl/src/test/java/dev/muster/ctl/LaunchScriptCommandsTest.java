@@ -7,9 +7,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Command;
 
+@Tag("extended")
 class LaunchScriptCommandsTest {
     @Test
     void the_launch_script_accepts_every_command() throws IOException {

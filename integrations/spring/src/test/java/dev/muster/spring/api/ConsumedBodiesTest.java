@@ -3,8 +3,10 @@ package dev.muster.spring.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class ConsumedBodiesTest {
     private static final byte[] NOTHING_LEFT = new byte[0];
 

@@ -25,6 +25,7 @@ import org.springframework.context.annotation.Import;
 /** Calls an API that has no hook, in an application without Spring Security. */
 @Timeout(180)
 @Tag("real-time")
+@Tag("extended")
 class DefaultAccessTest {
     @TempDir
     private Path data;

@@ -21,6 +21,7 @@ import org.springframework.context.annotation.Import;
 
 @Timeout(180)
 @Tag("real-time")
+@Tag("extended")
 class ExistingClassesTest {
     @WireBean
     static final class Note {

@@ -50,6 +50,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("real-time")
+@Tag("extended")
 class SecuredApiTest {
     private static final String ENTITIES = "/shop/api/entities/";
     private static final String LOGIN = loginOf("user");

@@ -12,6 +12,7 @@ import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.util.ClassUtils;
 
 @Tag("real-time")
+@Tag("extended")
 class ProblemAutoConfigurationTest {
     private static final AutoConfigurations PROBLEMS = AutoConfigurations.of(ProblemAutoConfiguration.class);
 

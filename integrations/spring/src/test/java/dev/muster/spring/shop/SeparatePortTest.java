@@ -25,6 +25,7 @@ import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 
 @Tag("real-time")
+@Tag("extended")
 class SeparatePortTest {
     private static final String READINESS = "/actuator/health/readiness";
 

@@ -34,6 +34,7 @@ import org.springframework.test.context.bean.override.mockito.MockitoBean;
             "spring.muster.topics.enabled=true"
         })
 @Tag("real-time")
+@Tag("extended")
 class SliceTest {
     @MockitoBean
     private Prices prices;

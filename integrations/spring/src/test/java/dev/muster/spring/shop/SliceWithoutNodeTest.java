@@ -15,6 +15,7 @@ import dev.muster.spring.Entities;
 import dev.muster.spring.test.MusterTest;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.mockito.Answers;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -25,6 +26,7 @@ import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
 @MusterTest(startNode = false)
 @Import(SliceWithoutNodeTest.Promotion.class)
+@Tag("extended")
 class SliceWithoutNodeTest {
     @MockitoBean
     private Prices prices;

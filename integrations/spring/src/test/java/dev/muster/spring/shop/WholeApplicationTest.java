@@ -13,6 +13,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 @SpringBootTest(properties = {"spring.main.lazy-initialization=true", "muster.initial-nodes=3"})
 @AutoConfigureTestNode
 @Tag("real-time")
+@Tag("extended")
 class WholeApplicationTest {
     @Test
     void an_isolated_node_starts_eagerly_despite_lazy_initialization(

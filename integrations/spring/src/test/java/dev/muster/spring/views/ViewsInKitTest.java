@@ -13,12 +13,14 @@ import dev.muster.spring.views.Auctions.LotRow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
 
 @MusterTest(startNode = false)
 @Import(LotController.class)
+@Tag("extended")
 class ViewsInKitTest {
     @Autowired
     private Node.Builder node;

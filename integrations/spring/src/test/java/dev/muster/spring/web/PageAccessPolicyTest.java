@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.NodeSettings;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("extended")
 class PageAccessPolicyTest {
     @ParameterizedTest(name = "web-insecure {0}, at {1}, by the name {2} => {3}")
     @CsvSource({

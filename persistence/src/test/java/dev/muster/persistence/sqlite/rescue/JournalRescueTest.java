@@ -38,6 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("real-time")
+@Tag("extended")
 class JournalRescueTest {
     @TempDir
     Path folder;

@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
  * real nodes.
  */
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
+@Tag("extended")
 class StoreChecksTest {
     private static final String EVENT_LOG = "muster.persistence.cassandra.journal.event-log";
     private static final String SETTINGS = """

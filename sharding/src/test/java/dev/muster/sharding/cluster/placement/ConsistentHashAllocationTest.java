@@ -35,6 +35,7 @@ import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
 
 @Tag("real-time")
+@Tag("extended")
 final class ConsistentHashAllocationTest {
     private static final int SHARDS = 64;
     private static final Config NODE = ConfigFactory.parseString("""

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("extended")
 class LoadBalancerTest {
     private static final PlacementHost A = PlacementHost.at("a:1");
     private static final PlacementHost B = PlacementHost.at("b:1");

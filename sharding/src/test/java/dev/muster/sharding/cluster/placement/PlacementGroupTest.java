@@ -14,11 +14,13 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the coordinators of three grouped types against one {@link ShardBalancing}, in a random order. */
+@Tag("extended")
 class PlacementGroupTest {
     private static final int SHARDS = 64;
     private static final PlacementPolicy POLICY = new PlacementPolicy(SHARDS, 5);

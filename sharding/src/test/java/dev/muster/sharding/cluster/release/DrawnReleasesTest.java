@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Ten successive seeds share the types and changes of one {@link DrawnLineage}, because compiling takes longer than
  * playing. To replay one {@link DrawnHistory}, pass {@code -Dmuster.firstSeed=N -Dmuster.seeds=1}.
  */
+@Tag("extended")
 class DrawnReleasesTest {
     private static final int SEEDS_PER_LINEAGE = 10;
     private static final int LINEAGES_PER_COMPILATION = 25;

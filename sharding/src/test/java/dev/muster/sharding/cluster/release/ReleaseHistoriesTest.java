@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** To replay one {@link ReleaseHistory}, pass {@code -Dmuster.firstSeed=N -Dmuster.seeds=1}. */
+@Tag("extended")
 class ReleaseHistoriesTest {
     private static final int SEEDS = Integer.getInteger("muster.seeds", Seeds.share(400));
     private static final int FIRST_SEED = Integer.getInteger("muster.firstSeed", 0);

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * stored data or refuse to serve.
  */
 @SuppressWarnings("SameNameButDifferent") // releases of one entity use the same names
+@Tag("extended")
 class ReleaseManagerTest {
     private static final int SEEDS = 1_000;
     private static final int STEPS = 400;

@@ -57,11 +57,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("extended")
 class EnvelopeSerializerTest {
     private static final NodeId NODE = new NodeId("127.0.0.1", 17355, -42);
     private static final ShardingStats TALLIES = new ShardingStats();

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks that every value that can be encoded can also be decoded, up to and just beyond each limit, as a request,
  * reply, event and state.
  */
+@Tag("extended")
 class WireBoundsTest {
     private static final TypeProtocol PROTOCOL = new TypeProtocol(Vault.class, Set.of(Put.class), new UpcastRegistry());
     private static final EnvelopeSerializer SERIALIZER = new EnvelopeSerializer(new ShardingStats());

@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.codec.Cbor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests both sides of a stream over a network that loses, duplicates and reorders messages, and whose connections reset
  * or die in either direction.
  */
+@Tag("extended")
 class FlowControlTest {
     private static final StreamPosition LIMIT = new StreamPosition(8, 64, 4_000);
     private static final StreamPosition STEP = new StreamPosition(2, 16, 1_000);

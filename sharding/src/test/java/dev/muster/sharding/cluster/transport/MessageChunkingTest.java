@@ -16,12 +16,14 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Sends large and small messages through one stream, over a network that loses and duplicates batches, to a receiver
  * that restarts.
  */
+@Tag("extended")
 class MessageChunkingTest {
     private static final int SEEDS = 100;
     private static final int STEPS = 600;

@@ -6,6 +6,7 @@ import dev.muster.build.Seeds;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Checks that despite network faults and crashes, every workflow terminates and moves its money exactly once or not at
  * all.
  */
+@Tag("extended")
 class BankTransferSimulationTest {
     private static final int SEEDS = Seeds.share(10_000);
     private static final int SEEDS_FOR_A_BUG = 10_000;

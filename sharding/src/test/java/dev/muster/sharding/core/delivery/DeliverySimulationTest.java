@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.build.Seeds;
 import dev.muster.sharding.core.delivery.DeliverySimulation.Fault;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks that despite network faults and crashes, each stored message is handled exactly once and in order. */
+@Tag("extended")
 class DeliverySimulationTest {
     private static final int SEEDS = 10_000;
 

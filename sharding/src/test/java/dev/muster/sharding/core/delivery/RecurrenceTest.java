@@ -17,11 +17,13 @@ import java.time.zone.ZoneOffsetTransition;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("extended")
 class RecurrenceTest {
     /** Just before Friday, January 1. */
     private static final Instant NEW_YEAR = Instant.parse("2026-12-31T23:59:59.500Z");

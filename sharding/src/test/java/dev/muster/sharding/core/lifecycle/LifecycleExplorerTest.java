@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Walks through the lifecycle at random. The lifecycle asserts its own state, and this checks its outputs. */
+@Tag("extended")
 class LifecycleExplorerTest {
     private static final List<Input> INPUTS = Stream.<Input[]>of(
                     Input.Request.values(), Input.OwnWork.values(), Input.Poll.values(), Input.Control.values())

@@ -42,8 +42,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class ConversionsTest {
     record Seat(String row, int number) implements Comparable<Seat> {
         @Override

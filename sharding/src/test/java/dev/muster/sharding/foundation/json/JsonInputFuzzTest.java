@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks that arbitrary bytes are either refused with a short message, or decoded as a request that can be sent on. The
  * first byte selects the request. The normal build runs valid samples; with {@code JAZZER_FUZZ=1}, Jazzer mutates them.
  */
+@Tag("extended")
 class JsonInputFuzzTest {
     private static final List<RequestJson> CODECS = Everything.REQUESTS.stream()
             .map(request -> RequestJson.of(Everything.class, request))

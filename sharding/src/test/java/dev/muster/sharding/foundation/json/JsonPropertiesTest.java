@@ -23,9 +23,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Seeded properties of the JSON form of every supported type. */
+@Tag("extended")
 class JsonPropertiesTest {
     private static final long FIRST_SEED = Long.getLong("seed", 0);
     private static final int SEEDS = Integer.getInteger("seeds", 40);

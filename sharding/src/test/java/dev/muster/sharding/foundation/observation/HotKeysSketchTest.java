@@ -13,8 +13,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 final class HotKeysSketchTest {
     private static final long SECOND = 1_000_000_000L;
     private static final Duration HALF_LIFE = Duration.ofSeconds(30);

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** An ask never reports that nothing happened if its request may have run. */
 @Tag("real-time")
+@Tag("extended")
 class AskOutcomeTest {
     private static final Duration LONG = Duration.ofMinutes(1);
     private static ActorSystem system;

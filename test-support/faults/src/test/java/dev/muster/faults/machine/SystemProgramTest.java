@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(600)
 @Tag("real-time")
+@Tag("extended")
 class SystemProgramTest {
     @BeforeEach
     void assumeAShell() {

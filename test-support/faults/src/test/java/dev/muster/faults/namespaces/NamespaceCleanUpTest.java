@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(600)
 @Tag("real-time")
+@Tag("extended")
 class NamespaceCleanUpTest {
     private static void assumeItIsPossible() {
         Optional<String> why = NamespaceNetwork.unavailable();

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
 /** Measures each fault from a process inside a node's network namespace. */
 @Timeout(600)
 @Tag("real-time")
+@Tag("extended")
 class NamespaceNetworkTest {
     private static final LinkFaults NONE = LinkFaults.NONE;
     private static final Direction THERE = new Direction("n1", "n2");

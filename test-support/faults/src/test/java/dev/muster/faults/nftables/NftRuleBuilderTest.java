@@ -6,10 +6,12 @@ import dev.muster.faults.Bandwidth;
 import dev.muster.faults.LinkFaults;
 import dev.muster.faults.LinkState;
 import dev.muster.faults.LinkState.Passage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("extended")
 class NftRuleBuilderTest {
     private static final NftRuleBuilder RULES = new NftRuleBuilder("muster_7_1", AddressBlock.forProcess(7));
     private static final NftRuleBuilder.Endpoint ONE = new NftRuleBuilder.Endpoint(1, "127.64.7.1");

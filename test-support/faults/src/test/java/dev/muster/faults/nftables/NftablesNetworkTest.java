@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("real-time")
+@Tag("extended")
 class NftablesNetworkTest {
     private static final long GONE_SECONDS = 60;
 

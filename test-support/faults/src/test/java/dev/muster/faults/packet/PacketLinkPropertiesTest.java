@@ -14,9 +14,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the statistical properties and invariants of a packet link over many seeds. */
+@Tag("extended")
 class PacketLinkPropertiesTest {
     private static final int SEEDS = 20;
     private static final int COUNT = 5_000;

@@ -19,8 +19,10 @@ import dev.muster.faults.Reordering;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class PacketSwitchTest {
     private static final LinkFaults NONE = LinkFaults.NONE;
     private static final LinkState CUT = LinkState.CLEAR.cut();

@@ -11,8 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.faults.LinkFaults;
 import dev.muster.faults.LinkState;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class TcpFlowTest {
     private static final int RST = 4;
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
 /** Checks the proxy's limits on buffered bytes, connections and file descriptors. */
 @Timeout(120)
 @Tag("real-time")
+@Tag("extended")
 class ProxyBoundsTest {
     private static final Pattern HELD = Pattern.compile("n1>n2 holds (\\d+)");
     /** Exceeds the combined capacity of the kernel's and the proxy's buffers. */

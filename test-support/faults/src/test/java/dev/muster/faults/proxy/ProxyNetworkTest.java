@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(180)
 @Tag("real-time")
+@Tag("extended")
 class ProxyNetworkTest {
     private TwoNodes nodes;
 

@@ -8,8 +8,10 @@ import dev.muster.faults.LinkFaults;
 import dev.muster.faults.LinkState;
 import dev.muster.faults.proxy.StreamFaults.ChunkDecision;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("extended")
 class StreamFaultsTest {
     private static final long MILLI = 1_000_000;
     /** Close to overflow, as a {@link System#nanoTime} value can be. */

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates TCP connections that are reset, back off and die singly. */
+@Tag("extended")
 class ConnectionFaultsTest {
     private static final List<TimingProfile> PROFILES_BY_SEED =
             List.of(TimingProfile.LAN, TimingProfile.LOCAL, TimingProfile.LAN, TimingProfile.WAN);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
  * Simulates clusters of more than 32 members, where a routine lease renewal goes to only a subset. The nodes use the
  * production failure detector.
  */
+@Tag("extended")
 class LargeClusterTest {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
     private static final int NODES = 34;

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@Tag("extended")
 class StartingJoinersTest {
     private static final int SEEDS = 12;
     private static final int MAX_SEEDS = 100;

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Simulates formation, downing, supervisor restarts and the store together. */
+@Tag("extended")
 class ClusterLifecycleSimulationTest {
     private static final int SEEDS = Seeds.share(12);
     private static final int MANY_SEEDS = 3_000;
