@@ -521,6 +521,7 @@
               dev.muster.sharding.bridge.startup,
               dev.muster.sharding.classfile,
               dev.muster.sharding.cluster,
+              dev.muster.sharding.cluster.handoff,
               dev.muster.sharding.cluster.placement,
               dev.muster.sharding.cluster.release,
               dev.muster.sharding.cluster.routing,

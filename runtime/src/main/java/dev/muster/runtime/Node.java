@@ -488,14 +488,14 @@ public final class Node implements ReplicatedData, AutoCloseable {
     }
 
     /**
-     * Shuts the node down gracefully and blocks until it has stopped. The shutdown has two phases:
+     * Shuts the node down gracefully and blocks until it has stopped. The shutdown has three phases:
      *
      * <ol>
      *   <li>The node reports that it is not ready, closes the resources registered with {@link #closeFirst}, and lets
      *       its web server finish the requests in progress. This phase is limited to 20 seconds.
-     *   <li>The node hands its shards off to other members, leaves the cluster and terminates its actor system. This
-     *       phase is limited to another 24 seconds. If the node has not left after 18 of them, the actor system is
-     *       terminated anyway.
+     *   <li>The node finishes the requests that it has accepted, or hands them off to other members with its shards.
+     *       After the hand-off, a new tell throws {@code NotOwner}. This phase is limited to 50 seconds.
+     *   <li>The node leaves the cluster and terminates its actor system, within another 19 seconds.
      * </ol>
      *
      * <p>A shutdown normally takes one or two seconds. This method is idempotent and may be called from any thread,

@@ -8,6 +8,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
@@ -92,6 +93,7 @@ class StuckHandlerLeaveTest {
                 .port(0)
                 .data(data)
                 .shards(4)
+                .settings(Map.of("pekko.coordinated-shutdown.phases.muster-leave.timeout", "15 s"))
                 .entity(Printer.class, () -> new Printer(name));
     }
 }

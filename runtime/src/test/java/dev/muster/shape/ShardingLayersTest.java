@@ -54,15 +54,16 @@ class ShardingLayersTest {
             limit:                   foundation.* core.behavior spi.WorkflowOrigin
             workflow.saga:           spi core.behavior
             workflow:                foundation.* spi core.behavior core.delivery core.entity limit workflow.saga
-            cluster.transport:       foundation.*
+            cluster.handoff:         foundation.* core.entity core.lifecycle core.shard
+            cluster.transport:       foundation.* cluster.handoff.LeaveStatus
             cluster.release:         foundation.* core.journal core.storage workflow
-            cluster.placement:       foundation.* pekko cluster.release
+            cluster.placement:       foundation.* pekko cluster.release core.lifecycle.HandOffDeadlines
             cluster.routing:         foundation.* core.* workflow cluster.placement cluster.release cluster.transport
-            cluster.routing:         spi.WorkflowStart pekko
+            cluster.routing:         spi.WorkflowStart pekko cluster.handoff
             bridge:                  foundation.* spi core.* limit workflow.* cluster.*
             bridge.startup:          foundation.* pekko core.* limit workflow.* cluster.* bridge
             testkit.simulation:      foundation.* core.* limit workflow.* cluster.release cluster.routing bridge
-            testkit.simulation:      pekko.PluginValues
+            testkit.simulation:      pekko.PluginValues cluster.handoff
             testkit:                 foundation.* spi core.* workflow testkit.simulation
             """);
 

@@ -27,7 +27,7 @@ public final class JvmProcess<T extends AutoCloseable> {
     /** The number of log lines included in failure messages. */
     public static final int TAIL_LINES = 40;
 
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(40);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(90);
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
 
     private final String name;

@@ -127,7 +127,8 @@ public final class NodeConfig {
                 .withFallback(ConfigFactory.parseMap(store.pekkoDefaults()))
                 .withFallback(merged)
                 .resolve();
-        Config config = withConnectionRecovery(hasDefaultPace(unpaced) ? ClusterPace.slowDown(unpaced) : unpaced);
+        Config config = ShardingConfig.withLeavePhase(
+                withConnectionRecovery(hasDefaultPace(unpaced) ? ClusterPace.slowDown(unpaced) : unpaced));
         return DirectConnections.areDirect(config)
                 ? config
                 : withRoles(config, List.of(DirectConnections.BEHIND_PROXY_ROLE));
@@ -326,7 +327,9 @@ public final class NodeConfig {
         values.put("pekko.coordinated-shutdown.phases.service-unbind.timeout", formatMillis(PreShutdownHooks.TIMEOUT));
         // A leaving node waits up to ten seconds until the other members have its replicated data.
         values.put("pekko.coordinated-shutdown.phases.service-stop.timeout", "12 s");
-        // A leaving node that still holds requests waits up to ten seconds until their shards have an owner.
+        // Restores Pekko's default, because the leave has a phase of its own.
+        values.put("pekko.coordinated-shutdown.phases.before-cluster-shutdown.timeout", "5 s");
+        // A leaving node hands over the replicated data that its entities wrote last.
         values.put("pekko.coordinated-shutdown.phases.cluster-leave.timeout", "11 s");
         values.put("pekko.remote.artery.ssl.ssl-engine-provider", PeerCertificates.class.getName());
         // Waking a thread costs more than the work of any stage between a stream and the socket, so all stages share

@@ -3,6 +3,7 @@ package dev.muster.runtime.shutdown;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.ShutdownProgress;
 import dev.muster.runtime.pekko.ActorSystems;
+import dev.muster.sharding.bridge.ShardingConfig;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -21,8 +22,11 @@ import org.slf4j.Logger;
 public final class NodeShutdown {
     private static final Logger LOG = OneLineLogger.of(NodeShutdown.class);
 
-    /** The time limit for leaving the cluster and terminating the actor system, in case an actor does not stop. */
-    public static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(24);
+    /** The time limit for what follows the hand-off: exiting the cluster and terminating the actor system. */
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(19);
+
+    /** The part of that time for the termination, in case an actor does not stop. */
+    private static final Duration TERMINATION_TIMEOUT = Duration.ofSeconds(6);
 
     private final PreShutdownHooks preShutdownHooks;
     private final ResourceStack resources;
@@ -65,22 +69,27 @@ public final class NodeShutdown {
         });
     }
 
+    /** Returns the time limit of the second step. */
+    public static Duration closeTimeout(ActorSystem<?> system) {
+        return ShardingConfig.leaveBudget(system.settings().config()).plus(EXIT_TIMEOUT);
+    }
+
     /**
-     * Leaves the cluster gracefully and terminates the actor system within {@code timeout}, of which leaving may use
-     * three quarters. This also works on a thread that is already interrupted, and preserves its interrupt status.
+     * Leaves the cluster gracefully and terminates the actor system within {@code timeout}. This also works on a thread
+     * that is already interrupted, and preserves its interrupt status.
      */
     public static void leaveAndTerminate(ActorSystem<?> system, Duration timeout) {
         boolean wasInterrupted = Thread.interrupted();
-        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        long terminationNanos = Math.min(TERMINATION_TIMEOUT.toNanos(), timeout.toNanos() / 4);
         CompletionStage<Done> left =
                 CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.actorSystemTerminateReason());
         awaitOrWarn(
                 left,
-                timeout.toNanos() * 3 / 4,
+                timeout.toNanos() - terminationNanos,
                 "Failed to leave the cluster gracefully; terminating the actor system anyway");
         // terminate() would wait for the coordinated shutdown, which may just have timed out.
         ActorSystems.terminateNow(system);
-        awaitTermination(system, deadlineNanos - System.nanoTime());
+        awaitTermination(system, terminationNanos);
         if (wasInterrupted) {
             Thread.currentThread().interrupt();
         }

@@ -3,6 +3,7 @@ package dev.muster.runtime.shutdown;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.threads.ShutdownProgress;
 import dev.muster.runtime.admin.NodeDrain;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -20,6 +21,9 @@ public final class ProcessTerminator {
 
     /** A drain is not a failure, so a supervisor that restarts only on failure leaves the node stopped. */
     private static final int EXIT_CODE_DRAINED = 0;
+
+    /** A downed node hands nothing off, so it needs less time to stop than one that leaves. */
+    private static final Duration DOWNED_TIMEOUT = Duration.ofSeconds(24);
 
     private ProcessTerminator() {}
 
@@ -45,7 +49,10 @@ public final class ProcessTerminator {
                 System.err.println("muster: this node was drained by an operator");
                 System.exit(EXIT_CODE_DRAINED);
             } else if (!isCloseRequested.getAsBoolean() && !reason.equals(CoordinatedShutdown.jvmExitReason())) {
-                NodeShutdown.awaitTermination(system, NodeShutdown.CLOSE_TIMEOUT.toNanos());
+                Duration timeout = reason.equals(CoordinatedShutdown.clusterDowningReason())
+                        ? DOWNED_TIMEOUT
+                        : NodeShutdown.closeTimeout(system);
+                NodeShutdown.awaitTermination(system, timeout.toNanos());
                 String cause = reason.equals(CoordinatedShutdown.clusterDowningReason())
                         ? describeDowning(decisions.get())
                         : "the actor system terminated unexpectedly";

@@ -261,7 +261,7 @@ public final class NodeStartup {
         Config config = NodeConfig.withIndexedLists(plan.config(), ConfigFactory.systemProperties());
         ActorSystem<?> system =
                 ActorSystem.create(Behaviors.empty(), "muster", plan.store().toSystemSetup(config));
-        resources.add(() -> NodeShutdown.leaveAndTerminate(system, NodeShutdown.CLOSE_TIMEOUT));
+        resources.add(() -> NodeShutdown.leaveAndTerminate(system, NodeShutdown.closeTimeout(system)));
         ServedStore store = plan.serveStore(system);
         lostWrites.watch(system, store.whenWritesLost());
         this.joiner = new ClusterJoiner(

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.cluster.sharding.ShardCoordinator;
+import org.jspecify.annotations.Nullable;
 import scala.collection.immutable.IndexedSeq;
 
 /** Extends Pekko's allocation strategy, which places one shard at a time, for {@link CoordinatorActor}. */
@@ -14,6 +15,9 @@ public interface BatchAllocationStrategy extends ShardCoordinator.ShardAllocatio
 
     /** Returns the shards to allocate before they are requested. */
     List<String> shardsToPreallocate(Map<ActorRef, IndexedSeq<String>> allocations);
+
+    /** Returns what the node of a leaving region has announced, if anything. */
+    DrainSchedule.@Nullable Announcement announcementOf(ActorRef region);
 
     /** Returns every shard of the entity type. */
     List<String> allShards();

@@ -67,6 +67,7 @@ import scala.runtime.BoxedUnit;
  */
 final class CoordinatorActor extends DDataShardCoordinator {
     private static final Duration NOTIFY_RETRY_INTERVAL = Duration.ofMillis(100);
+    private static final Duration DRAIN_CHECK_INTERVAL = Duration.ofMillis(100);
     private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
     private final BatchAllocationStrategy allocation;
@@ -329,17 +330,22 @@ final class CoordinatorActor extends DDataShardCoordinator {
             asJava(shards).forEach(shard -> startHandOff(shard, region, false));
             return;
         }
-        drainSchedules.put(region, new DrainSchedule(shards.size(), System.nanoTime()));
-        timers().startSingleTimer(
-                        region, DrainNextGroup.INSTANCE, DurationConverters.toScala(DrainSchedule.PACING_TIMEOUT));
+        drainSchedules.put(
+                region, new DrainSchedule(shards.size(), allocation.announcementOf(region), System.nanoTime()));
         drainNextGroups();
     }
 
     private void drainNextGroups() {
         drainSchedules.keySet().retainAll(asJava(gracefulShutdownInProgress()));
+        if (!drainSchedules.isEmpty()) {
+            timers().startSingleTimer(
+                            DrainNextGroup.INSTANCE,
+                            DrainNextGroup.INSTANCE,
+                            DurationConverters.toScala(DRAIN_CHECK_INTERVAL));
+        }
         drainSchedules.forEach((region, schedule) -> {
             List<String> group =
-                    schedule.nextGroup(shardsOf(region), rebalanceInProgress()::contains, System.nanoTime());
+                    schedule.takeNextGroup(shardsOf(region), rebalanceInProgress()::contains, System.nanoTime());
             group.forEach(shard -> startHandOff(shard, region, false));
         });
     }

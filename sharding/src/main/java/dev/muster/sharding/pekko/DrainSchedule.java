@@ -2,35 +2,64 @@ package dev.muster.sharding.pekko;
 
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Moves the shards of a leaving node one group at a time. A shard keeps serving until its turn, so its callers wait for
- * one group to move instead of all shards.
- *
- * @param initialShardCount the number of shards that the node hosted when it started to leave
+ * one group to move instead of all shards. Those with entities go first, because the node releases all others in one
+ * step once it has no entities left. Not thread safe.
  */
 @Pure
-record DrainSchedule(int initialShardCount, long startNanos) {
+public final class DrainSchedule {
     /**
-     * After this time all remaining shards move at once, because Pekko gives a node only nine seconds to hand off its
-     * shards.
+     * A node that has not announced its shards, such as one of the previous release, stops them by force after nine
+     * seconds. So after this time, all that remain move at once.
      */
-    static final Duration PACING_TIMEOUT = Duration.ofSeconds(3);
+    static final Duration UNANNOUNCED_PACING = Duration.ofSeconds(3);
 
     private static final int MIN_GROUP_SIZE = 4;
     private static final int MAX_GROUPS = 16;
 
-    /** Returns the remaining shards that should start moving now. */
-    List<String> nextGroup(List<String> remainingShards, Predicate<String> isMoving, long nowNanos) {
-        if (nowNanos - startNanos >= PACING_TIMEOUT.toNanos()) {
-            return remainingShards.stream().filter(isMoving.negate()).toList();
+    private final int groupSize;
+    private final long startNanos;
+    private final @Nullable Announcement announcement;
+    private List<String> lastGroup = List.of();
+    private long lastGroupNanos;
+
+    /**
+     * What is known of a node that waits for its shards to move.
+     *
+     * @param groupTimeout how long a slow group delays the next one
+     */
+    public record Announcement(Set<String> shardsInUse, Duration groupTimeout) {}
+
+    DrainSchedule(int initialShardCount, @Nullable Announcement announcement, long startNanos) {
+        this.groupSize = Math.max(MIN_GROUP_SIZE, (initialShardCount + MAX_GROUPS - 1) / MAX_GROUPS);
+        this.announcement = announcement;
+        this.startNanos = startNanos;
+    }
+
+    /** Returns the remaining shards that start moving now. */
+    List<String> takeNextGroup(List<String> remainingShards, Predicate<String> isMoving, long nowNanos) {
+        Stream<String> waiting = remainingShards.stream().filter(isMoving.negate());
+        if (announcement == null && nowNanos - startNanos >= UNANNOUNCED_PACING.toNanos()) {
+            return waiting.toList();
         }
-        if (remainingShards.stream().anyMatch(isMoving)) {
+        boolean isOverdue = announcement != null
+                && nowNanos - lastGroupNanos >= announcement.groupTimeout().toNanos();
+        if (!isOverdue && lastGroup.stream().anyMatch(isMoving)) {
             return List.of();
         }
-        int groupSize = Math.max(MIN_GROUP_SIZE, (initialShardCount + MAX_GROUPS - 1) / MAX_GROUPS);
-        return remainingShards.stream().limit(groupSize).toList();
+        Set<String> inUse = announcement == null ? Set.of() : announcement.shardsInUse();
+        lastGroup = waiting.sorted(Comparator.comparing(shard -> !inUse.contains(shard)))
+                .limit(groupSize)
+                .toList();
+        lastGroupNanos = nowNanos;
+        return lastGroup;
     }
 }

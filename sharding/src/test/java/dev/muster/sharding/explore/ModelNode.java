@@ -1,7 +1,7 @@
 package dev.muster.sharding.explore;
 
-import dev.muster.sharding.cluster.routing.OwnershipEpoch;
-import dev.muster.sharding.cluster.routing.ShardRoute;
+import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
+import dev.muster.sharding.cluster.handoff.ShardRoute;
 import dev.muster.simulation.StateDigest;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,13 +1,13 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.cluster.routing.OwnershipEpoch;
-import dev.muster.sharding.cluster.routing.OwnershipOutput;
-import dev.muster.sharding.cluster.routing.OwnershipOutput.Drain;
-import dev.muster.sharding.cluster.routing.OwnershipOutput.Located;
-import dev.muster.sharding.cluster.routing.OwnershipOutput.Quiesced;
-import dev.muster.sharding.cluster.routing.OwnershipOutput.Released;
-import dev.muster.sharding.cluster.routing.OwnershipOutput.Reopen;
+import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
+import dev.muster.sharding.cluster.handoff.OwnershipOutput;
+import dev.muster.sharding.cluster.handoff.OwnershipOutput.Drain;
+import dev.muster.sharding.cluster.handoff.OwnershipOutput.Located;
+import dev.muster.sharding.cluster.handoff.OwnershipOutput.Quiesced;
+import dev.muster.sharding.cluster.handoff.OwnershipOutput.Released;
+import dev.muster.sharding.cluster.handoff.OwnershipOutput.Reopen;
 import dev.muster.sharding.explore.Item.Kind;
 import java.util.List;
 

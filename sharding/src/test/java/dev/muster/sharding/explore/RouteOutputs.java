@@ -1,10 +1,10 @@
 package dev.muster.sharding.explore;
 
-import dev.muster.sharding.cluster.routing.RouteOutput;
-import dev.muster.sharding.cluster.routing.RouteOutput.Close;
-import dev.muster.sharding.cluster.routing.RouteOutput.Flush;
-import dev.muster.sharding.cluster.routing.RouteOutput.Locate;
-import dev.muster.sharding.cluster.routing.RouteOutput.Open;
+import dev.muster.sharding.cluster.handoff.RouteOutput;
+import dev.muster.sharding.cluster.handoff.RouteOutput.Close;
+import dev.muster.sharding.cluster.handoff.RouteOutput.Flush;
+import dev.muster.sharding.cluster.handoff.RouteOutput.Locate;
+import dev.muster.sharding.cluster.handoff.RouteOutput.Open;
 import dev.muster.sharding.explore.Item.Kind;
 import java.util.ArrayList;
 

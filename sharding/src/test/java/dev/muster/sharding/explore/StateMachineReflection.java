@@ -2,8 +2,8 @@ package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.retry.Backoff;
-import dev.muster.sharding.cluster.routing.OwnershipEpoch;
-import dev.muster.sharding.cluster.routing.ShardRoute;
+import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
+import dev.muster.sharding.cluster.handoff.ShardRoute;
 import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.simulation.StateDigest;
 import java.lang.reflect.Field;

@@ -1,8 +1,8 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.cluster.routing.RouteOutput;
-import dev.muster.sharding.cluster.routing.ShardRoute;
+import dev.muster.sharding.cluster.handoff.RouteOutput;
+import dev.muster.sharding.cluster.handoff.ShardRoute;
 import dev.muster.sharding.explore.ModelThread.Phase;
 import java.util.List;
 

@@ -7,6 +7,7 @@ import dev.muster.benchmarks.crdt.CrdtBenchmark;
 import dev.muster.benchmarks.delivery.DeliveryBenchmark;
 import dev.muster.benchmarks.failover.FailoverBenchmark;
 import dev.muster.benchmarks.handoff.HandOffBenchmark;
+import dev.muster.benchmarks.handoff.LeaveCostBenchmark;
 import dev.muster.benchmarks.hot.HotValueBenchmark;
 import dev.muster.benchmarks.journal.CassandraJournalBenchmark;
 import dev.muster.benchmarks.journal.HistoryReadBenchmark;
@@ -86,6 +87,7 @@ public final class Bench {
             new Case(
                     "overload", "useful replies at up to ten times the capacity, and recovery", OverloadBenchmark::run),
             new Case("handoff", "message loss and delay during planned shard hand-offs", HandOffBenchmark::run),
+            new Case("leave", "CPU time of a leave with few and with many entity types", LeaveCostBenchmark::run),
             new Case("failover", "time until entities reply again after a node failure", FailoverBenchmark::run),
             new Case("restart", "request latency while nodes are killed, leave or start", RestartBenchmark::run),
             new Case("membership", "traffic and CPU time of an idle cluster member", IdleCostBenchmark::run),

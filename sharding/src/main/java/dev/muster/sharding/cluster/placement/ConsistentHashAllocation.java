@@ -5,6 +5,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
 import dev.muster.sharding.pekko.BatchAllocationStrategy;
+import dev.muster.sharding.pekko.DrainSchedule;
 import dev.muster.sharding.pekko.Members;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,6 +59,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private final ShardBalancing balancing;
     private final ShardMoveStats moveStats;
     private final StoreAccessTable storeAccess;
+    private final AnnouncedDrains drains;
     private final String typeName;
     private volatile @Nullable CachedPlacement cachedPlacement;
 
@@ -79,6 +81,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         this.policy = new PlacementPolicy(settings.shards(), settings.movesAtOnce());
         this.typeName = typeName;
         this.balancing = balancing;
+        this.drains = AnnouncedDrains.of(system);
         this.moveStats = ShardMoveStats.of(system);
         this.storeAccess = StoreAccess.of(system).table();
         this.prepareHandOffs = prepareHandOffs;
@@ -131,6 +134,11 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     @Override
     public List<String> allShards() {
         return IntStream.range(0, policy.shards()).mapToObj(Integer::toString).toList();
+    }
+
+    @Override
+    public DrainSchedule.@Nullable Announcement announcementOf(ActorRef region) {
+        return drains.find(addressOf(region), typeName);
     }
 
     private ActorRef regionFor(String shardId, Map<ActorRef, IndexedSeq<String>> allocations) {

@@ -75,6 +75,6 @@ public interface EntityGateway extends AskTarget {
 
     @Override
     default void resend(RequestDelivery delivery) {
-        routeTo(delivery.entityId()).send(delivery, null);
+        routeTo(delivery.entityId()).sendFromHandler(delivery, null);
     }
 }

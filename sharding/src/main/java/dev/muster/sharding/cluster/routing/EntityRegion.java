@@ -7,6 +7,7 @@ import dev.muster.sharding.HotEntity;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.UnansweredMessages;
+import dev.muster.sharding.cluster.handoff.HeldMessages;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;

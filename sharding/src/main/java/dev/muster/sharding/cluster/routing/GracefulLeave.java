@@ -2,9 +2,20 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.sharding.cluster.handoff.LeaveStatus;
+import dev.muster.sharding.cluster.handoff.LeaveView;
+import dev.muster.sharding.cluster.handoff.LeaveView.Origin;
+import dev.muster.sharding.cluster.handoff.NodeLeave;
+import dev.muster.sharding.cluster.handoff.NodeLeave.Output;
+import dev.muster.sharding.cluster.placement.AnnouncedDrains;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
+import dev.muster.sharding.cluster.transport.StreamTransport;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.threads.BlockingCalls;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -12,255 +23,251 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.CoordinatedShutdown;
-import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
-import org.apache.pekko.cluster.Member;
-import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.pattern.Patterns;
+import org.apache.pekko.actor.PoisonPill;
+import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.slf4j.Logger;
 
 /**
- * The shutdown tasks of a leaving node. It announces that it is leaving, waits for its pending asks, quiesces its shards
- * before Pekko stops them, and sends the requests that it still holds. A downed node skips all that.
- *
- * <p>Pekko stops a node's shards before its member status changes. Without the announcements, nodes that shut down
- * together would hand their queues to each other and lose them. Thread safe.
+ * Runs a node's {@link NodeLeave} as part of Pekko's coordinated shutdown, and performs its outputs. The leave ends
+ * before the phase in which Pekko would stop the shard regions after a fixed time. Thread safe.
  */
-final class GracefulLeave {
-    /** Bounds the wait, because an entity may reply much later or never. */
-    private static final Duration PENDING_ASKS_TIMEOUT = Duration.ofSeconds(2);
+public final class GracefulLeave {
+    /** The shutdown phase of the leave, if Pekko's phase for the regions depends on it. */
+    public static final String PHASE = "muster-leave";
 
-    /** The wait for acknowledgments. Held requests extend it, up to the timeout of the shutdown phase. */
-    private static final Duration UNSENT_REQUESTS_TIMEOUT = Duration.ofSeconds(4);
+    /** The setting that lists what Pekko's phase for the regions depends on. */
+    public static final String REGION_DEPENDENCIES_KEY =
+            "pekko.coordinated-shutdown.phases.cluster-sharding-shutdown-region.depends-on";
 
-    /** The limit for the hand-off and the wait for held requests together. It leaves {@code close()} time to exit. */
-    private static final Duration HAND_OFF_AND_WAIT_TIMEOUT = Duration.ofSeconds(14);
-
-    /** The time for the last held request to arrive, and for the task to end before its phase does. */
-    private static final Duration MARGIN = Duration.ofSeconds(1);
-
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final Logger LOG = OneLineLogger.of(GracefulLeave.class);
-
-    private static final Set<MemberStatus> STAYING_STATUSES =
-            Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
-
-    private static final Set<MemberStatus> CLUSTER_SHUTDOWN_STATUSES =
-            Set.of(MemberStatus.shuttingDown(), MemberStatus.shutDown());
+    private static final Duration TICK_INTERVAL = Duration.ofMillis(10);
 
     private final ShardingNode node;
-    private final Set<NodeId> otherLeavers = ConcurrentHashMap.newKeySet();
+    private final LeaveConditions conditions;
+    private final String shutdownPhase;
+    private final CompletableFuture<Done> left = new CompletableFuture<>();
+
+    @GuardedBy("this")
+    private final NodeLeave leave;
+
+    private volatile LeaveView view;
     private volatile List<OutboundStreams> lastStreams = List.of();
-    private volatile boolean isLeaving;
-    private volatile boolean hasTakenBack;
-    private volatile boolean isHandingOff;
-    private volatile boolean isQuiescing;
-    private volatile long handOffStartNanos = System.nanoTime();
 
     GracefulLeave(ShardingNode node) {
         this.node = node;
+        this.conditions = new LeaveConditions(node);
+        this.shutdownPhase = node.system()
+                        .settings()
+                        .config()
+                        .getStringList(REGION_DEPENDENCIES_KEY)
+                        .contains(PHASE)
+                ? PHASE
+                : CoordinatedShutdown.PhaseBeforeClusterShutdown();
+        Duration timeout = Duration.ofNanos(
+                CoordinatedShutdown.get(node.system()).timeout(shutdownPhase).toNanos());
+        this.leave = new NodeLeave(HandOffDeadlines.DEFAULT, timeout);
+        this.view = leave.view();
     }
 
     void addShutdownTasks() {
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(node.system());
-        shutdown.addTask(CoordinatedShutdown.PhaseServiceRequestsDone(), "muster-last-answers", this::awaitPendingAsks);
-        shutdown.addTask(CoordinatedShutdown.PhaseBeforeClusterShutdown(), "muster-hand-off", this::startHandOff);
         shutdown.addTask(CoordinatedShutdown.PhaseBeforeServiceUnbind(), "muster-announce-leave", this::announce);
-        shutdown.addTask(CoordinatedShutdown.PhaseClusterLeave(), "muster-last-requests", this::awaitUnsentRequests);
+        shutdown.addTask(CoordinatedShutdown.PhaseServiceRequestsDone(), "muster-last-answers", this::awaitPendingAsks);
+        shutdown.addTask(shutdownPhase, "muster-hand-off", this::begin);
     }
 
-    void onOtherLeaving(NodeId other) {
-        otherLeavers.add(other);
+    LeaveView view() {
+        return view;
     }
 
-    void onMemberRemoved(NodeId removed) {
-        otherLeavers.remove(removed);
+    synchronized void onStatus(NodeId from, LeaveStatus status) {
+        recordDrain(from, status);
+        leave.onStatus(from, status);
+        view = leave.view();
+    }
+
+    private void recordDrain(NodeId leaver, LeaveStatus status) {
+        if (status.stage() == LeaveStatus.Stage.HANDING_OFF) {
+            AnnouncedDrains.of(node.system()).put(leaver, status.handedOff());
+        }
+    }
+
+    synchronized void onMemberRemoved(NodeId removed) {
+        AnnouncedDrains.of(node.system()).remove(removed);
+        leave.onMemberRemoved(removed);
+        view = leave.view();
+    }
+
+    private synchronized void onConfirmed(Output.Report report) {
+        leave.onConfirmed(report.to(), report.status().stage());
     }
 
     /** Records that this node has a request to send to the next owner of its shard. */
-    void onRequestTakenBack() {
-        if (isLeaving) {
-            hasTakenBack = true;
+    void onRequestTakenBack(RequestDelivery delivery) {
+        if (view.isLeaving()) {
+            conditions.onRequestTakenBack(delivery);
         }
     }
 
-    /** Returns the other members that are reachable and are not shutting down. */
-    Set<NodeId> stayingMembers() {
-        CurrentClusterState state = Cluster.get(node.system()).state();
-        Set<NodeId> staying = new HashSet<>();
-        for (Member member : state.getMembers()) {
-            NodeId id = ShardingNode.idOf(member.uniqueAddress());
-            if (STAYING_STATUSES.contains(member.status())
-                    && !state.getUnreachable().contains(member)
-                    && !id.equals(node.self())
-                    && !otherLeavers.contains(id)) {
-                staying.add(id);
-            }
-        }
-        return staying;
+    /** Returns the other members that are reachable, and pass on or finish the work that they get. */
+    Set<NodeId> membersThatTakeWork() {
+        return conditions.peers().stream().filter(view::takesWork).collect(Collectors.toCollection(HashSet::new));
     }
 
-    /** Returns whether a shard that stops on this node can be expected to start again somewhere. */
+    /** Returns whether a shard that stops on this node can be expected to move. */
     boolean hasNextOwner(String typeName) {
-        return node.lease().isValid()
-                && (!isLeaving
-                        || node.otherAvailableHosts(typeName).stream()
-                                .anyMatch(host -> !otherLeavers.contains(ShardingNode.idOf(host.uniqueAddress()))));
+        return view.hasNextOwner(typeName, conditions.hosts(typeName));
+    }
+
+    /** Returns whether a held request to a type can still find an owner. */
+    boolean canDeliverTo(EntityRegion region) {
+        String typeName = region.typeContext().typeName();
+        return (region.isHosting() && view.keeps(typeName))
+                || !view.successors(typeName, conditions.hosts(typeName)).isEmpty();
     }
 
     /** Returns whether this node is leaving, and no other can take over its shards of a type. */
     boolean isLeavingLast(String typeName) {
-        return isLeaving && !hasNextOwner(typeName);
+        return view.isLeaving() && !view.hasStayingHost(conditions.availableHosts(typeName));
     }
 
-    private CompletionStage<Done> announce() {
-        isLeaving = true;
-        long undeliveredBefore = countUndelivered();
-        node.system().registerOnTermination(() -> reportDropped(undeliveredBefore));
-        if (!Cluster.get(node.system()).isTerminated() && node.lease().isValid()) {
-            otherMembers().forEach(other -> node.streamsTo(other).send(0, StreamItem.Leaving.INSTANCE));
+    /**
+     * Returns whether this node still sends a request. Must be called on the sender's thread.
+     *
+     * @param wasAccepted whether the sender already considers it sent
+     */
+    boolean admits(RequestDelivery delivery, boolean wasAccepted) {
+        LeaveView current = view;
+        return !current.hasReached(NodeLeave.Phase.DRAINING)
+                || current.admits(
+                        wasAccepted ? Origin.ACCEPTED_WORK : originOf(delivery),
+                        conditions.availableHosts(delivery.entityType()));
+    }
+
+    private static Origin originOf(RequestDelivery delivery) {
+        if (!delivery.isFromCaller()) {
+            return Origin.REPEATED;
+        }
+        if (delivery.sender() != null || BlockingCalls.isInCall()) {
+            return Origin.ACCEPTED_WORK;
+        }
+        return delivery.replyTo().isOneWay() ? Origin.APPLICATION_TELL : Origin.APPLICATION_ASK;
+    }
+
+    private synchronized CompletionStage<Done> announce() {
+        if (!view.isLeaving()) {
+            long undeliveredBefore = node.counters().undeliveredRequests.sum();
+            node.system().registerOnTermination(() -> reportDropped(undeliveredBefore));
+            leave.announce(System.nanoTime());
+            tick();
         }
         return CompletableFuture.completedFuture(Done.done());
     }
 
-    private Stream<NodeId> otherMembers() {
-        return node.members().stream().filter(member -> !member.equals(node.self()));
+    /** The wait is bounded, because an entity may reply much later or never. */
+    private CompletionStage<Done> awaitPendingAsks() {
+        if (!conditions.isMember() || !conditions.hasLease()) {
+            return CompletableFuture.completedFuture(Done.done());
+        }
+        return NodeThreads.of(node.system())
+                .orTimeout(node.asks().whenCurrentAsksComplete(), HandOffDeadlines.DEFAULT.step())
+                .handle((all, failure) -> Done.done());
     }
 
-    private CompletionStage<Done> awaitUnsentRequests() {
-        CompletableFuture<Done> sent = new CompletableFuture<>();
-        CompletableFuture<?> answers =
-                hasTakenBack ? node.asks().whenCurrentAsksComplete() : CompletableFuture.completedFuture(Done.done());
-        long nowNanos = System.nanoTime();
-        long phaseNanos = CoordinatedShutdown.get(node.system())
-                .timeout(CoordinatedShutdown.PhaseClusterLeave())
-                .toNanos();
-        long waitNanos = UNSENT_REQUESTS_TIMEOUT.toNanos();
-        long extendedNanos = Math.max(waitNanos, HAND_OFF_AND_WAIT_TIMEOUT.toNanos() - (nowNanos - handOffStartNanos));
-        completeWhenSent(
-                sent, answers, nowNanos + waitNanos, nowNanos + Math.min(extendedNanos, phaseNanos - MARGIN.toNanos()));
-        return sent;
+    private synchronized CompletionStage<Done> begin() {
+        CompletionStage<Done> unused = announce(); // A shutdown can start at a later phase than the first.
+        leave.begin(System.nanoTime());
+        return left;
     }
 
-    private void completeWhenSent(
-            CompletableFuture<Done> sent, CompletableFuture<?> answers, long deadlineNanos, long limitNanos) {
-        long nowNanos = System.nanoTime();
-        boolean isHolding = isHoldingRequests();
-        long leftNanos =
-                Math.min(limitNanos - nowNanos, Math.max(deadlineNanos - nowNanos, isHolding ? MARGIN.toNanos() : 0));
-        List<NodeId> unconfirmed = findUnconfirmedReceivers();
-        if ((answers.isDone() && !isHolding && unconfirmed.isEmpty()) || leftNanos <= 0) {
-            if (!unconfirmed.isEmpty()) {
-                LOG.warn(
-                        "This node stops although {} have not acknowledged all its messages, which may be lost. Check the network to these nodes",
-                        unconfirmed);
-            }
-            lastStreams = isHandingOff ? otherMembers().map(node::streamsTo).toList() : List.of();
-            sent.complete(Done.done());
+    private synchronized void tick() {
+        NodeLeave.Phase before = view.phase();
+        List<Output> outputs = leave.tick(System.nanoTime(), conditions);
+        view = leave.view();
+        outputs.forEach(this::perform);
+        if (view.phase() != before) {
+            LOG.debug("The leave of this node has reached the phase [{}]", view.phase());
+        }
+        if (view.phase() == NodeLeave.Phase.LEFT) {
+            onLeft();
         } else {
-            node.asks()
-                    .schedule(
-                            POLL_INTERVAL.toNanos(),
-                            () -> completeWhenSent(sent, answers, nowNanos + leftNanos, limitNanos),
-                            () -> sent.complete(Done.done()));
+            NodeThreads.of(node.system())
+                    .delayed(TICK_INTERVAL, StreamTransport.of(node.system()).executor())
+                    .execute(this::tick);
         }
     }
 
-    private boolean isHoldingRequests() {
-        return node.senderHandOff().isAwaited()
-                || (isHandingOff
-                        && node.lease().isValid()
-                        && node.regions().stream()
-                                .anyMatch(region -> region.heldMessageCount() > 0
-                                        && hasNextOwner(region.typeContext().typeName())));
+    private void perform(Output output) {
+        if (output instanceof Output.Report report) {
+            recordDrain(node.self(), report.status());
+            node.streamsTo(report.to()).send(0, new StreamItem.Leaving(report.status()));
+            if (report.needsConfirmation()) {
+                node.senderHandOff().whenReceivedBy(report.to(), () -> onConfirmed(report));
+            }
+        } else if (output instanceof Output.RequestHandOff request) {
+            // Each repetition also restarts the timer after which Pekko stops the region by force.
+            tellRegion(request.typeName(), ShardRegion.gracefulShutdownInstance());
+        } else if (output instanceof Output.RefuseNewWork) {
+            conditions.awaitCurrentSenders();
+            StreamTransport.of(node.system()).sendPausedTells();
+        } else if (output instanceof Output.StopShards stop) {
+            node.runningShards().stop(stop.typeName());
+        } else if (output instanceof Output.ReleaseType release) {
+            tellRegion(release.typeName(), PoisonPill.getInstance());
+        } else {
+            throw new AssertionError("unhandled " + output);
+        }
     }
 
-    private List<NodeId> findUnconfirmedReceivers() {
-        return isHandingOff && node.lease().isValid()
-                ? stayingMembers().stream()
-                        .filter(other -> !node.streamsTo(other).isDelivered())
-                        .sorted()
-                        .toList()
-                : List.of();
+    /** A region stops by itself when its last shard has moved. A message to it would then be logged as a dead letter. */
+    @SuppressWarnings("deprecation") // isTerminated is reliable for a local actor.
+    private void tellRegion(String typeName, Object message) {
+        ActorRef region = Objects.requireNonNull(node.gateway(typeName)).pekkoRegion();
+        if (!region.isTerminated()) {
+            region.tell(message, ActorRef.noSender());
+        }
     }
 
-    private long countUndelivered() {
-        return node.counters().undeliveredRequests.sum();
+    private void onLeft() {
+        if (conditions.isMember()) {
+            lastStreams = node.members().stream()
+                    .filter(member -> !member.equals(node.self()))
+                    .map(node::streamsTo)
+                    .toList();
+            List<String> unfinished = conditions.hostedTypes().stream()
+                    .filter(type -> !conditions.shardsInUse(type).isEmpty())
+                    .toList();
+            if (!unfinished.isEmpty()) {
+                LOG.warn(
+                        "This node stops although entities of {} have not finished, because {}. Check for blocked handlers and for outages",
+                        unfinished,
+                        conditions.hasLease() ? "its time for the leave is over" : "it has no lease");
+            }
+        }
+        left.complete(Done.done());
     }
 
     /** Nobody reads the metrics of a stopped node, so the total is logged. */
     private void reportDropped(long undeliveredBefore) {
-        long unsent = node.regions().stream()
+        long held = node.regions().stream()
                 .flatMap(region -> region.routers().stream())
                 .mapToLong(ShardRouter::heldTellCount)
                 .sum();
-        node.counters().undeliveredRequests.add(unsent);
-        long dropped = countUndelivered()
-                - undeliveredBefore
-                + lastStreams.stream().mapToLong(OutboundStreams::queuedCount).sum();
+        node.counters()
+                .undeliveredRequests
+                .add(held
+                        + lastStreams.stream()
+                                .mapToLong(OutboundStreams::undeliveredWorkCount)
+                                .sum());
+        long dropped = node.counters().undeliveredRequests.sum() - undeliveredBefore;
         if (dropped > 0) {
             LOG.warn(
                     "Dropped [{}] queued messages during the shutdown, because they could be neither handled nor passed on in time",
                     dropped);
         }
-    }
-
-    boolean isLeaving() {
-        return isLeaving;
-    }
-
-    /** Returns whether this node has started to hand off all its shards to other members. */
-    boolean isHandingOff() {
-        return isHandingOff;
-    }
-
-    /** Returns whether all shards on this node, including newly started ones, must stop serving. */
-    boolean isQuiescing() {
-        return isQuiescing;
-    }
-
-    private CompletionStage<Done> awaitPendingAsks() {
-        if (Cluster.get(node.system()).isTerminated() || !node.lease().isValid()) {
-            return CompletableFuture.completedFuture(Done.done());
-        }
-        return NodeThreads.of(node.system())
-                .orTimeout(node.asks().whenCurrentAsksComplete(), PENDING_ASKS_TIMEOUT)
-                .handle((all, failure) -> Done.done());
-    }
-
-    /**
-     * Shards keep serving until the coordinator moves them. Those that remain after a delay are quiesced, because Pekko
-     * will soon stop them without notice. If the whole cluster is shutting down, Pekko does that immediately, so there
-     * is no delay.
-     */
-    private CompletionStage<Done> startHandOff() {
-        Cluster cluster = Cluster.get(node.system());
-        handOffStartNanos = System.nanoTime();
-        isHandingOff = !node.members().stream().allMatch(node.self()::equals) && !cluster.isTerminated();
-        if (isHandingOff
-                && CLUSTER_SHUTDOWN_STATUSES.contains(cluster.selfMember().status())) {
-            return quiesceAllShards();
-        }
-        if (isHandingOff) {
-            node.asks().schedule(ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos(), this::quiesceAllShards, () -> {});
-        }
-        return CompletableFuture.completedFuture(Done.done());
-    }
-
-    private CompletionStage<Done> quiesceAllShards() {
-        isQuiescing = true;
-        CompletableFuture<?>[] replies = node.regions().stream()
-                .flatMap(region -> region.routers().stream())
-                .map(ShardRouter::ownerActor)
-                .filter(Objects::nonNull)
-                .map(owner -> Patterns.askWithReplyTo(
-                        owner, ShardOwnerActor.PrepareToLeave::new, ShardingNode.HAND_OFF_PREPARE_TIMEOUT))
-                .map(CompletionStage::toCompletableFuture)
-                .toArray(CompletableFuture[]::new);
-        return CompletableFuture.allOf(replies).handle((all, late) -> Done.done());
     }
 }

@@ -7,6 +7,7 @@ import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
 import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandOffCoordinator {
     /** Longer than the time after which an owner abandons a hand-off. */
-    static final Duration ROUND_TIMEOUT = ShardingNode.HAND_OFF_PREPARE_TIMEOUT.plusSeconds(1);
+    static final Duration ROUND_TIMEOUT = HandOffDeadlines.DEFAULT.prepare().plusSeconds(1);
 
     private final String typeName;
     private final Executor afterRoundTimeout;
@@ -60,7 +61,8 @@ final class HandOffCoordinator {
          * serving them.
          */
         Collection<ShardId> shardsToMove() {
-            boolean isLate = System.nanoTime() - startNanos > ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos();
+            boolean isLate = System.nanoTime() - startNanos
+                    > HandOffDeadlines.DEFAULT.senders().toNanos();
             return isLate ? List.of() : quiesced;
         }
     }
@@ -75,7 +77,7 @@ final class HandOffCoordinator {
             String typeName, NodeThreads threads, Executor executor, BiConsumer<String, PrepareHandOff> sendToOwner) {
         this.typeName = typeName;
         this.afterRoundTimeout = threads.delayed(ROUND_TIMEOUT, executor);
-        this.afterRepeatInterval = threads.delayed(ShardingNode.HAND_OFF_REPEAT_INTERVAL, executor);
+        this.afterRepeatInterval = threads.delayed(HandOffDeadlines.DEFAULT.repeat(), executor);
         this.sendToOwner = sendToOwner;
     }
 
@@ -99,7 +101,8 @@ final class HandOffCoordinator {
     /** Sends and repeats the requests, but not after the owners' timeout, when they would start over. */
     private synchronized void requestPendingShards(Round round) {
         if (currentRound != round
-                || System.nanoTime() - round.startNanos >= ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos()) {
+                || System.nanoTime() - round.startNanos
+                        >= HandOffDeadlines.DEFAULT.prepare().toNanos()) {
             return;
         }
         round.byOwner.forEach((address, shards) -> {

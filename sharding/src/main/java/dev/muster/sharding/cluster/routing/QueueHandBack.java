@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  * not stop until the markers have been echoed.
  *
  * <p>Which senders take their requests back is decided once. Otherwise one request might be handled here after an
- * earlier one had left. The tells of a sender that is removed meanwhile are passed on by this node. Thread safe.
+ * earlier one had left. The tells of a sender that has closed or is removed are passed on by this node. Thread safe.
  */
 final class QueueHandBack {
     private final ShardRouter router;
@@ -25,6 +25,7 @@ final class QueueHandBack {
     private final long epoch;
     private final boolean hasNextOwner;
     private final Set<NodeId> takers;
+    private final Set<NodeId> remainingMembers = ConcurrentHashMap.newKeySet();
     private final Set<Stream> unconfirmed = ConcurrentHashMap.newKeySet();
 
     private record Stream(NodeId node, int number) {}
@@ -34,15 +35,16 @@ final class QueueHandBack {
         this.node = router.region().node();
         this.epoch = epoch;
         this.hasNextOwner = node.gracefulLeave().hasNextOwner(typeName());
-        this.takers = node.gracefulLeave().stayingMembers();
+        this.takers = node.gracefulLeave().membersThatTakeWork();
+        remainingMembers.addAll(node.members());
     }
 
     /**
      * Returns the function that hands a request back, given the members that have not been removed. It returns false if
      * the request has to be handled here, because nobody would pass it on or because its sender waits for it.
      */
-    Predicate<RequestDelivery> among(Set<NodeId> members, SiblingWaits waits) {
-        Set<NodeId> fixed = Set.copyOf(members);
+    Predicate<RequestDelivery> except(SiblingWaits waits) {
+        Set<NodeId> fixed = Set.copyOf(remainingMembers);
         return delivery ->
                 (!waits.covers(delivery) || router.followsHandedBack(delivery)) && tryHandBack(delivery, fixed);
     }
@@ -53,6 +55,8 @@ final class QueueHandBack {
         }
         if (!(delivery.replyTo() instanceof RemoteSender sender)) {
             takeBackLocally(delivery);
+        } else if (delivery.replyTo().isOneWay() && node.gracefulLeave().view().hasClosed(sender.from())) {
+            takeBackLocally(delivery.withReplyTo(router.region().tellRetrier()));
         } else if (takers.contains(sender.from()) && members.contains(sender.from())) {
             unconfirmed.add(new Stream(sender.from(), sender.stream()));
             sender.handBack(router.shard().number(), epoch, delivery);
@@ -69,7 +73,6 @@ final class QueueHandBack {
     }
 
     private void takeBackLocally(RequestDelivery delivery) {
-        node.gracefulLeave().onRequestTakenBack();
         router.takeBack(node.self(), epoch, delivery);
     }
 
@@ -85,6 +88,7 @@ final class QueueHandBack {
     }
 
     void onMemberRemoved(NodeId removed) {
+        remainingMembers.remove(removed);
         unconfirmed.removeIf(stream -> stream.node().equals(removed));
     }
 

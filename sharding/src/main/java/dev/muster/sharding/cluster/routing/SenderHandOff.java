@@ -5,6 +5,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,7 +34,7 @@ final class SenderHandOff {
     private static final Logger LOG = OneLineLogger.of(SenderHandOff.class);
 
     /** Longer than the replacement of a dead connection. It bounds how long one recipient can hold up other shards. */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+    private static final Duration MAX_WAIT = HandOffDeadlines.DEFAULT.movedSender();
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
@@ -74,15 +75,17 @@ final class SenderHandOff {
      */
     CompletableFuture<?> onEntitiesStopped(ShardRouter source, long epoch) {
         List<ShardRouter> recipients = source.takeRecipients();
-        if (recipients.isEmpty() || !hasNextOwner(source)) {
+        if (recipients.isEmpty()
+                || !node.lease().isValid()
+                || !node.gracefulLeave().hasNextOwner(source.typeName())) {
             return CompletableFuture.allOf();
         }
-        Set<NodeId> nextOwners = node.gracefulLeave().stayingMembers();
+        Set<NodeId> nextOwners = node.gracefulLeave().membersThatTakeWork();
         nextOwners.removeIf(member -> !node.mayHost(member, source.typeName()));
         Set<Wait> earlierWaits =
                 waits.keySet().stream().filter(wait -> wait.source() == source).collect(Collectors.toSet());
         Departure departure = new Departure(source, epoch, nextOwners, earlierWaits);
-        recipients.removeIf(router -> !hasNextOwner(router) || isDelivered(departure.locateSettledOwner(router)));
+        recipients.removeIf(router -> !canDeliverTo(router) || isDelivered(departure.locateSettledOwner(router)));
         if (recipients.isEmpty()) {
             return CompletableFuture.allOf();
         }
@@ -126,8 +129,8 @@ final class SenderHandOff {
         return unfinishedCount.get() > 0;
     }
 
-    private boolean hasNextOwner(ShardRouter router) {
-        return !router.region().hasNoHost() && node.gracefulLeave().hasNextOwner(router.typeName());
+    private boolean canDeliverTo(ShardRouter router) {
+        return node.lease().isValid() && node.gracefulLeave().canDeliverTo(router.region());
     }
 
     private boolean isDelivered(@Nullable NodeId owner) {
@@ -146,7 +149,7 @@ final class SenderHandOff {
         Map<NodeId, List<ShardRouter>> open = new HashMap<>();
         for (ShardRouter router : recipients) {
             NodeId owner = departure.locateSettledOwner(router);
-            (owner == null && hasNextOwner(router) ? closed : settled).add(router);
+            (owner == null && canDeliverTo(router) ? closed : settled).add(router);
             if (owner != null && !owner.equals(node.self())) {
                 open.computeIfAbsent(owner, first -> new ArrayList<>()).add(router);
             }
@@ -183,6 +186,15 @@ final class SenderHandOff {
                         new StreamItem.HandBackMarker(
                                 router.typeName(), router.shard().number(), number, false));
         return echo.thenRun(() -> echoes.remove(number));
+    }
+
+    /** Runs an action once a member has dispatched the statuses that this leaving node has sent to it. */
+    void whenReceivedBy(NodeId receiver, Runnable action) {
+        long number = node.nextEpoch();
+        CompletableFuture<Boolean> echo = new CompletableFuture<>();
+        CompletableFuture<?> unused = echo.thenRun(action);
+        echoes.put(number, echo);
+        node.streamsTo(receiver).send(0, new StreamItem.HandBackMarker(GracefulLeave.PHASE, 0, number, false));
     }
 
     void onMarkerEchoed(long number) {

@@ -28,8 +28,8 @@ import org.apache.pekko.cluster.ClusterEvent.MemberUp;
 
 /**
  * Dispatches shard control messages and membership events to the routers and hand-off coordinators of this node. Each
- * node has one, at a well-known actor path. The protocol decisions are made by {@link ShardRoute} and
- * {@link OwnershipEpoch}.
+ * node has one, at a well-known actor path. The protocol decisions are made by {@code ShardRoute} and
+ * {@code OwnershipEpoch}.
  */
 final class ShardControlActor extends AbstractActorWithTimers {
     static final String NAME = "muster-sharding";

@@ -2,6 +2,9 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
+import dev.muster.sharding.cluster.handoff.OwnershipOutput;
+import dev.muster.sharding.cluster.handoff.ShardStopper;
 import dev.muster.sharding.cluster.placement.HostingGate;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.DrainShard;
@@ -12,17 +15,15 @@ import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.core.entity.SiblingWaits;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.core.shard.OverdueWork;
 import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -34,22 +35,16 @@ import org.slf4j.Logger;
 
 /**
  * The only actor of a shard that Pekko Cluster Sharding manages. Because it runs wherever the shard is allocated, it
- * answers locate requests, performs the hand-off actions that the shard's {@link OwnershipEpoch} returns, and keeps the
- * shard from stopping while entities are still active. It makes no protocol decisions itself.
+ * answers locate requests, and keeps the shard from stopping while entities are still active. It passes messages to the
+ * shard's {@link OwnershipEpoch} and {@link ShardStopper}, which make the decisions.
  */
-final class ShardOwnerActor extends AbstractActorWithTimers implements OwnershipOutput.Handler {
+final class ShardOwnerActor extends AbstractActorWithTimers implements OwnershipOutput.Handler, ShardStopper.Owner {
     private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
     private static final Duration TICK = Duration.ofMillis(5);
-    private static final Duration SIBLING_POLL_INTERVAL = Duration.ofMillis(20);
-
-    /** How long after the hand-back an entity that is not stuck takes to stop. */
-    private static final Duration PROMPT_STOP = Duration.ofMillis(200);
-
-    /** Ends well before Pekko stops the shards of a leaving node by force, which would drop the requests that stayed. */
-    private static final Duration MAX_SIBLING_WAIT = Duration.ofSeconds(5);
+    private static final HandOffDeadlines DEADLINES = HandOffDeadlines.DEFAULT;
 
     private static final OwnershipEpoch.Timeouts HAND_OFF_TIMEOUTS = new OwnershipEpoch.Timeouts(
-            ShardingNode.HAND_OFF_PREPARE_TIMEOUT.toNanos(), ShardingNode.HAND_OFF_STOP_TIMEOUT.toNanos());
+            DEADLINES.prepare().toNanos(), DEADLINES.senders().toNanos());
 
     private final ShardRouter router;
     private final ShardingNode node;
@@ -58,7 +53,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private final ShardHost host;
     /**
      * The requests to notify when the shard quiesces or the hand-off is withdrawn. They come from the coordinator, or
-     * from this node when it leaves.
+     * from this actor when the shard must stop.
      */
     private final List<Prepare> prepareRequests = new ArrayList<>();
 
@@ -67,26 +62,21 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     /** Null until the entities' time for their queues is over. */
     private @Nullable QueueHandBack handBack;
 
-    private final Set<NodeId> handBackMembers = new HashSet<>();
-    private SiblingWaits siblingWaits = SiblingWaits.NONE;
-    /** The asks from this node's entities that were queued or deferred here when the shard began to stop. */
-    private List<RequestDelivery> earlierAsks = List.of();
+    private final ShardStopper stopper;
+    private Service service = Service.NOBODY;
 
-    private boolean servesSiblings = true;
-    private long handBackNanos;
-    private long servesOtherShardsUntilNanos = System.nanoTime();
-    private boolean isPassivating;
-    private boolean hasPassivatedAll;
-    private boolean areNextOwnersWaiting;
+    /** Whom the shard serves. Only on a leaving node is that less than everybody. */
+    private enum Service {
+        EVERYBODY,
+        LEAVERS,
+        NOBODY
+    }
 
     /** Starts the owner actor of a shard that has not been used yet. Only sent locally. */
     record Start(int shard) implements NoSerializationVerificationNeeded {}
 
     /** Quiesces the shard for a hand-off and reports the result to {@code replyTo}. */
     record Prepare(NodeId requester, long round, ActorRef replyTo) implements NoSerializationVerificationNeeded {}
-
-    /** Like {@link Prepare}, but the hand-off is never abandoned, because the shard stops in any case. */
-    record PrepareToLeave(ActorRef replyTo) implements NoSerializationVerificationNeeded {}
 
     /** Reports that a node's flush marker has arrived on one stream. */
     record StreamFlushed(NodeId from, int stream, long round) implements NoSerializationVerificationNeeded {}
@@ -109,19 +99,13 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         INSTANCE
     }
 
-    enum Signal implements NoSerializationVerificationNeeded {
-        /** Sent by Pekko's shard actor when the shard must stop on this node. */
+    enum Signal implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        /** Sent by Pekko's shard actor or by the node's leave when the shard must stop on this node. */
         STOP,
-        /** The wait for the senders' flush markers has timed out, so the shard stops without them. */
-        LATE,
-        /** The entities have had their time to work off their queues. */
-        HAND_BACK,
+        /** A deadline of the stop may have passed. */
+        STOP_DEADLINE,
         /** The router holds an ask from an entity on this node, or such an ask may have ended. */
         SIBLING_ASK,
-        /** The entities have had their time to finish waiting for each other. */
-        SIBLINGS_LATE,
-        /** The wait for the senders to confirm the hand-back has timed out. */
-        UNCONFIRMED,
         /** The possible next owners wait for the last requests that the shard's entities have sent. */
         NEXT_OWNERS_WAITING,
         /** The drain requests that have not been answered are due again. */
@@ -138,6 +122,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.storageActors = new ShardStorageActors(
                 getContext(), getTimers(), region.protocol(), router.shard().number(), host);
 
+        this.stopper = new ShardStopper(DEADLINES, host, this, router, System::nanoTime);
         host.sendWakeupCommandsTo(storageActors::sendWakeupCommand);
         OverdueWork.of(getContext().getSystem()).publish(host);
     }
@@ -154,11 +139,36 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     @Override
     public void preStart() {
         router.attachHost(host);
-        // The host is now visible to other threads, so either a leaving node finds it when quiescing all shards, or
-        // this check sees the flag.
-        if (node.gracefulLeave().isQuiescing()) {
-            ownership.markLeaving();
+        if (node.runningShards()
+                .tryAdd(typeName, host, () -> node.gracefulLeave().view().opensShards(typeName))) {
+            open(Service.EVERYBODY);
         }
+    }
+
+    private void onLocateRequest(LocateShard locate) {
+        if (node.sharesShardsWith(locate.from(), typeName) && (service == Service.EVERYBODY || tryReopenFor(locate))) {
+            applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt()));
+        }
+    }
+
+    private boolean tryReopenFor(LocateShard locate) {
+        boolean isServed = locate.attempt() != ShardingNode.START_ONLY
+                && node.runningShards()
+                        .tryAdd(
+                                typeName,
+                                host,
+                                () -> node.gracefulLeave()
+                                        .view()
+                                        .reopensShardsFor(typeName, locate.from(), node.self()));
+        if (isServed && service == Service.NOBODY) {
+            host.serveOnlyRequests();
+            open(Service.LEAVERS);
+        }
+        return isServed;
+    }
+
+    private void open(Service next) {
+        service = next;
         CompletableFuture<?> gate = HostingGate.of(getContext().getSystem()).whenOpen();
         if (gate.isDone()) {
             startHosting();
@@ -181,6 +191,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         router.onShardStopped();
         host.stopAndAwait();
         applyOutputs(ownership.onStopped());
+        node.runningShards().remove(typeName, host);
     }
 
     /** A failed child is not restarted; {@link ShardStorageActors} replaces it. */
@@ -192,15 +203,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(
-                        LocateShard.class,
-                        locate -> node.sharesShardsWith(locate.from(), typeName),
-                        locate -> applyOutputs(ownership.onLocateRequest(locate.from(), locate.attempt())))
-                .match(LocateShard.class, ignored -> {})
+                .match(LocateShard.class, this::onLocateRequest)
                 .match(GateOpened.class, opened -> startHosting())
                 .match(LeaseGranted.class, leaseGranted -> applyOutputs(ownership.onLeaseGranted()))
                 .match(Prepare.class, this::prepareHandOff)
-                .match(PrepareToLeave.class, this::prepareToLeave)
                 .match(
                         StreamFlushed.class,
                         streamFlushed -> applyOutputs(ownership.onFlushed(
@@ -212,23 +218,14 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(System.nanoTime())))
                 .matchEquals(Signal.REPEAT, repeat -> applyOutputs(ownership.requestDrains()))
                 .match(Start.class, start -> {})
-                .matchEquals(Signal.STOP, stop -> quiesceThenStop())
-                .match(HandOffPrepared.class, prepared -> beginStop())
-                .matchEquals(Signal.LATE, late -> beginStop())
-                .match(SendersDrained.class, drained -> passivateAll())
-                .matchEquals(Signal.HAND_BACK, due -> startHandBack())
-                .matchEquals(Signal.SIBLING_ASK, held -> serveSiblings())
-                .matchEquals(Signal.SIBLINGS_LATE, late -> {
-                    servesSiblings = false;
-                    serveSiblings();
-                })
-                .match(ShardHost.AllPassivated.class, allPassivated -> onAllPassivated())
+                .matchEquals(Signal.STOP, stop -> stopper.onStopRequested())
+                .matchEquals(Signal.STOP_DEADLINE, due -> stopper.tick())
+                .match(HandOffPrepared.class, prepared -> stopper.onQuiesced())
+                .match(SendersDrained.class, drained -> stopper.onDetached())
+                .matchEquals(Signal.SIBLING_ASK, held -> stopper.serveSiblings())
+                .match(ShardHost.AllPassivated.class, allPassivated -> stopper.onAllPassivated())
+                .matchEquals(Signal.NEXT_OWNERS_WAITING, waiting -> stopper.onNextOwnersWaiting())
                 .match(HandBackConfirmed.class, this::onHandBackConfirmed)
-                .matchEquals(Signal.NEXT_OWNERS_WAITING, waiting -> {
-                    areNextOwnersWaiting = true;
-                    stopIfConfirmed();
-                })
-                .matchEquals(Signal.UNCONFIRMED, late -> stopUnconfirmed())
                 .matchAny(message -> {
                     if (!storageActors.tryHandle(message)) {
                         unhandled(message);
@@ -237,96 +234,37 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .build();
     }
 
-    /**
-     * Handles Pekko's stop message. The shard is already quiesced during a rebalance, but not when this node is
-     * leaving.
-     */
-    private void quiesceThenStop() {
+    /** The shard is already quiesced during a rebalance, but not when this node is leaving. */
+    @Override
+    public void quiesce() {
         withdrawHandOff();
-        getTimers().startSingleTimer(Signal.LATE, Signal.LATE, timeoutForSenders());
-        prepareToLeave(new PrepareToLeave(getSelf()));
+        ownership.markLeaving();
+        prepareHandOff(new Prepare(node.self(), 0, getSelf()));
+        getTimers().cancel(Signal.TICK); // The hand-off can no longer be abandoned.
     }
 
-    /** A node that stays can outwait an outage, which ends with the sender's return or with its removal. */
-    private Duration timeoutForSenders() {
-        return node.gracefulLeave().isLeaving()
-                ? ShardingNode.HAND_OFF_PREPARE_TIMEOUT
-                : ShardingNode.HAND_OFF_STOP_TIMEOUT;
-    }
-
-    private void beginStop() {
-        getTimers().cancel(Signal.LATE);
+    @Override
+    public void detach() {
         prepareRequests.removeIf(pending -> pending.replyTo().equals(getSelf()));
         withdrawHandOff();
         ownership.markStopping();
         router.detachHost(host);
+        ActorRef self = getSelf();
+        router.afterGracePeriod(() -> self.tell(SendersDrained.INSTANCE, ActorRef.noSender()));
     }
 
-    private void passivateAll() {
-        if (!isPassivating) {
-            isPassivating = true;
-            getTimers().startSingleTimer(Signal.HAND_BACK, Signal.HAND_BACK, ShardHost.QUEUE_GRACE_PERIOD);
-            getTimers().startSingleTimer(Signal.SIBLINGS_LATE, Signal.SIBLINGS_LATE, MAX_SIBLING_WAIT);
-            earlierAsks = router.pendingSiblingAsks();
-            host.passivateAll(this::serveSiblings);
+    @Override
+    public Predicate<RequestDelivery> handBackExcept(SiblingWaits waits) {
+        if (handBack == null) {
+            handBack = new QueueHandBack(router, ownership.epoch());
         }
+        return handBack.except(waits);
     }
 
-    private void startHandBack() {
-        handBackNanos = System.nanoTime();
-        handBack = new QueueHandBack(router, ownership.epoch());
-        handBackMembers.addAll(node.members());
-        serveSiblings();
-        host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
-    }
-
-    /** Delivers the held asks of entities that cannot stop without a reply, so that their shards can move. */
-    private void serveSiblings() {
-        Set<SiblingWaits.Pair> held = router.askingSiblings();
-        Set<SiblingWaits.Pair> asking = new HashSet<>(held);
-        earlierAsks.stream()
-                .filter(HeldMessages::isSiblingAsk)
-                .map(SiblingWaits.Pair::of)
-                .forEach(asking::add);
-        boolean isServing = servesSiblings && host.isMoving();
-        boolean servesOtherShards = servesOtherShards();
-        SiblingWaits previous = siblingWaits;
-        siblingWaits = host.updateSiblingWaits(
-                isServing ? asking : null, sender -> servesOtherShards ? router.findInOtherShard(sender) : null);
-        if (handBack != null && !siblingWaits.equals(previous)) {
-            host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
-        }
-        if (isServing && !(asking.isEmpty() && siblingWaits.pairs().isEmpty())) {
-            router.deliverToSiblings(
-                    host,
-                    siblingWaits.pairs().stream()
-                            .filter(pair -> pair.isLoop() || held.contains(pair))
-                            .collect(Collectors.toSet()));
-            getTimers().startSingleTimer(Signal.SIBLING_ASK, Signal.SIBLING_ASK, SIBLING_POLL_INTERVAL);
-        }
-    }
-
-    /** Unless this shard's own work keeps it here anyway, its next owner answers the asks from other shards. */
-    private boolean servesOtherShards() {
-        long nowNanos = System.nanoTime();
-        boolean isOverdue = nowNanos - handBackNanos >= PROMPT_STOP.toNanos();
-        if (handBack != null
-                && host.activations().stream().anyMatch(entity -> siblingWaits.delaysStop(entity, isOverdue))) {
-            servesOtherShardsUntilNanos =
-                    nowNanos + ShardHost.QUEUE_GRACE_PERIOD.toNanos(); // Time for the last replies.
-        }
-        return servesOtherShardsUntilNanos - nowNanos > 0;
-    }
-
-    private void onAllPassivated() {
-        if (hasPassivatedAll || !host.activations().isEmpty()) {
-            return;
-        }
-        hasPassivatedAll = true;
-        servesSiblings = false;
+    @Override
+    public void announceDeparture() {
         if (handBack != null) {
             handBack.sendMarkers();
-            getTimers().startSingleTimer(Signal.UNCONFIRMED, Signal.UNCONFIRMED, timeoutForSenders());
         }
         ActorRef self = getSelf();
         CompletableFuture<Void> unused = node.senderHandOff()
@@ -334,10 +272,37 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .thenRun(() -> self.tell(Signal.NEXT_OWNERS_WAITING, ActorRef.noSender()));
     }
 
+    @Override
+    public boolean haveSendersConfirmed() {
+        return handBack == null || handBack.unconfirmedSenders().isEmpty();
+    }
+
+    @Override
+    public void scheduleTick(Duration delay) {
+        getTimers().startSingleTimer(Signal.STOP_DEADLINE, Signal.STOP_DEADLINE, delay);
+    }
+
+    @Override
+    public void scheduleSiblingPoll() {
+        getTimers().startSingleTimer(Signal.SIBLING_ASK, Signal.SIBLING_ASK, ShardStopper.SIBLING_POLL_INTERVAL);
+    }
+
+    @Override
+    public void releaseShard() {
+        if (handBack != null && !haveSendersConfirmed()) {
+            LOG.warn(
+                    "[{}] stops shard [{}] although {} did not confirm that they have their queued requests back; those may be lost or reordered. Check the network to these nodes.",
+                    typeName,
+                    router.shard(),
+                    handBack.unconfirmedSenders());
+        }
+        getContext().stop(getSelf());
+    }
+
     private void onHandBackConfirmed(HandBackConfirmed confirmation) {
         if (handBack != null) {
             handBack.onMarkerEchoed(confirmation.from(), confirmation.stream());
-            stopIfConfirmed();
+            stopper.onSendersChanged();
         }
     }
 
@@ -345,36 +310,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         applyOutputs(ownership.onMemberRemoved(removed, System.nanoTime()));
         if (handBack != null) {
             handBack.onMemberRemoved(removed);
-            if (handBackMembers.remove(removed)) {
-                host.handBackQueues(handBack.among(handBackMembers, siblingWaits));
-            }
-            stopIfConfirmed();
+            stopper.onSendersChanged();
         }
-    }
-
-    private void stopIfConfirmed() {
-        if (areNextOwnersWaiting
-                && (handBack == null || handBack.unconfirmedSenders().isEmpty())) {
-            getContext().stop(getSelf());
-        }
-    }
-
-    private void stopUnconfirmed() {
-        if (Objects.requireNonNull(handBack).unconfirmedSenders().isEmpty()) {
-            return;
-        }
-        LOG.warn(
-                "[{}] stops shard [{}] although {} did not confirm that they have their queued requests back; those may be lost or reordered. Check the network to these nodes.",
-                typeName,
-                router.shard(),
-                handBack.unconfirmedSenders());
-        getContext().stop(getSelf());
-    }
-
-    private void prepareToLeave(PrepareToLeave request) {
-        ownership.markLeaving();
-        prepareHandOff(new Prepare(node.self(), 0, request.replyTo()));
-        getTimers().cancel(Signal.TICK); // The hand-off can no longer time out.
     }
 
     private void prepareHandOff(Prepare prepare) {
@@ -439,7 +376,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         List<NodeId> unflushed = ownership.unflushedSenders();
         router.setUnflushedSenders(unflushed);
         if (!unflushed.isEmpty() && !getTimers().isTimerActive(Signal.REPEAT)) {
-            getTimers().startSingleTimer(Signal.REPEAT, Signal.REPEAT, ShardingNode.HAND_OFF_REPEAT_INTERVAL);
+            getTimers().startSingleTimer(Signal.REPEAT, Signal.REPEAT, DEADLINES.repeat());
         }
     }
 }

@@ -2,10 +2,15 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.UnansweredMessages;
+import dev.muster.sharding.cluster.handoff.HeldMessages;
+import dev.muster.sharding.cluster.handoff.RouteOutput;
+import dev.muster.sharding.cluster.handoff.ShardRoute;
+import dev.muster.sharding.cluster.handoff.ShardStopper;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.DrainShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
@@ -30,6 +35,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -47,10 +53,11 @@ import org.jspecify.annotations.Nullable;
  * <p>This object's lock guards the {@link ShardRoute} and the held messages. User code never runs under the lock or
  * inside the gate.
  */
-final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
+final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, ShardStopper.Siblings {
     private static final long NO_HAND_OFF = Long.MIN_VALUE;
 
     private final EntityRegion region;
+    private final GracefulLeave leave;
     private final ShardId shard;
     private final GracePeriodGate gate = new GracePeriodGate();
     private final ShardRoute route = new ShardRoute(ShardingNode.MAX_LOCATE_BACKOFF.toNanos());
@@ -62,7 +69,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     /** The waits that delay the requests of some shards to this one. Replaced under the lock. */
     private volatile Set<SenderHandOff.Wait> waits = Set.of();
 
-    private final Target holdTarget = delivery -> hold(delivery, false);
+    private final Target holdTarget = this::hold;
     private final Target localTarget = this::deliverLocally;
     private volatile Target target = holdTarget;
     private volatile @Nullable ShardHost host;
@@ -101,14 +108,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     private interface Target {
         /** Returns null if the message was accepted, and otherwise the reason for rejecting it. */
         @Nullable
-        String deliver(RequestDelivery delivery);
+        String deliver(RequestDelivery delivery, boolean mayOverdraw);
 
         /**
          * Delivers a previously held message. It must not be rejected, because its sender already considers it sent.
          */
         default void deliverHeld(RequestDelivery delivery) {
             if (delivery.tryEndWaiting()) {
-                deliver(delivery);
+                deliver(delivery, true);
             }
         }
     }
@@ -117,8 +124,12 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     private record RemoteTarget(ShardRouter router, OutboundStreams streams, NodeId owner, long epoch)
             implements Target {
         @Override
-        public @Nullable String deliver(RequestDelivery delivery) {
-            return streams.offer(router.shard.number(), epoch, delivery)
+        public @Nullable String deliver(RequestDelivery delivery, boolean mayOverdraw) {
+            return streams.offer(
+                            router.shard.number(),
+                            epoch,
+                            delivery,
+                            mayOverdraw && router.leave.view().isLeaving())
                     ? null
                     : "too many messages are queued for " + owner.address();
         }
@@ -131,6 +142,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     ShardRouter(EntityRegion region, ShardId shard) {
         this.region = region;
+        this.leave = region.node().gracefulLeave();
         this.shard = shard;
         this.heldMessages = region.newHeldMessages();
     }
@@ -260,13 +272,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         String rejectionReason = null;
         Admission admission = Admission.ACCEPTED;
         ShardHost localHost;
+        boolean isAdmitted;
         int ticket = gate.enter();
         try {
             Target current = isDelayed(delivery, waits) ? holdTarget : target;
             localHost = current == localTarget ? host : null;
-            if (localHost == null) {
-                rejectionReason = current == holdTarget ? hold(delivery, mayOverdraw) : current.deliver(delivery);
-            } else {
+            isAdmitted = leave.admits(delivery, mayOverdraw);
+            if (isAdmitted && localHost == null) {
+                rejectionReason = current.deliver(delivery, mayOverdraw);
+            } else if (isAdmitted && localHost != null) {
                 region.recordDelivery(delivery.entityId(), shard);
                 activation = localHost.findOpenActivation(delivery.entityId(), cachedActivation);
                 admission = localHost.admit(delivery, activation);
@@ -280,6 +294,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         } finally {
             gate.exit(ticket);
         }
+        if (!isAdmitted) {
+            refuseWhileStopping(delivery);
+            return null;
+        }
         String refusal = null;
         if (rejectionReason != null) {
             refusal = failAsOverloaded(delivery, rejectionReason);
@@ -290,6 +308,17 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             throw new Overloaded(refusal);
         }
         return activation;
+    }
+
+    /** An outbox message or a poll is left unanswered, because a failure would only make its sender repeat it. */
+    private static void refuseWhileStopping(RequestDelivery delivery) {
+        String text = delivery.label() + ": this node is stopping, and accepts no new requests; nothing was done";
+        if (delivery.replyTo().isOneWay()) {
+            throw new NotOwner(text);
+        }
+        if (delivery.isFromCaller()) {
+            delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
+        }
     }
 
     /** Holds messages until the shard has been located again, which on this node needs a lease. */
@@ -333,6 +362,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
 
     /** Holds a request that the shard's previous owner has not handled, ahead of those that were never sent. */
     synchronized void takeBack(NodeId formerOwner, long epoch, RequestDelivery delivery) {
+        leave.onRequestTakenBack(delivery);
         if (target instanceof RemoteTarget remote && remote.owner().equals(formerOwner) && remote.epoch() == epoch) {
             applyOutputs(route.onShardReleased(formerOwner, epoch, System.nanoTime())); // Its drain request was lost.
         }
@@ -478,9 +508,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         }
     }
 
-    /**
-     * Stops delivering to the shard's local entities, and notifies the owner actor once all senders have left the gate.
-     */
+    /** Stops delivering to the shard's local entities. Senders that are inside the gate may still reach them. */
     void detachHost(ShardHost stopping) {
         updateRoute(() -> {
             if (host == stopping) {
@@ -490,20 +518,17 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
             }
             return route.onShardReleased(region.node().self(), stopping.epoch(), System.nanoTime());
         });
-        gate.afterGracePeriod(
-                () -> stopping.ownerActor().tell(ShardOwnerActor.SendersDrained.INSTANCE, ActorRef.noSender()));
     }
 
-    /** Returns the pending asks of this node's entities to the shard, wherever they are. */
-    List<RequestDelivery> pendingSiblingAsks() {
+    @Override
+    public List<RequestDelivery> pendingSiblingAsks() {
         return region.asks().pendingRequestsOfEntities().stream()
                 .filter(ask -> ask.entityType().equals(typeName()) && region.router(ask.entityId()) == this)
                 .toList();
     }
 
-    /** Returns the local activation of an entity, unless it belongs to this shard. */
-    @Nullable
-    Activation findInOtherShard(EntityName entity) {
+    @Override
+    public @Nullable Activation findInOtherShard(EntityName entity) {
         ShardRouter other = routerOf(entity);
         ShardHost local = other == null || other == this ? null : other.servingOrStoppingHost();
         return local == null ? null : local.findActivation(entity.id());
@@ -515,15 +540,15 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     }
 
     /** Returns the sender and recipient of each held ask from an entity, and rearms the {@code SIBLING_ASK} signal. */
-    synchronized Set<SiblingWaits.Pair> askingSiblings() {
+    @Override
+    public synchronized Set<SiblingWaits.Pair> askingSiblings() {
         notifiedHost = null;
         return heldMessages.askingSiblings();
     }
 
-    /** Delivers the held requests between these pairs of entities, unless they would overtake others. */
-    synchronized void deliverToSiblings(ShardHost local, Set<SiblingWaits.Pair> pairs) {
-        local.deliverToSiblings(heldMessages.take(
-                pairs.stream().filter(pair -> !heldMessages.hasHandedBack(pair)).collect(Collectors.toSet())));
+    @Override
+    public synchronized void deliverToSiblings(ShardHost local, Set<SiblingWaits.Pair> pairs) {
+        local.deliverToSiblings(heldMessages.take(pairs));
     }
 
     synchronized boolean followsHandedBack(RequestDelivery fromSibling) {
@@ -543,6 +568,16 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         return heldMessages.tellCount();
     }
 
+    synchronized boolean holdsAny(Predicate<RequestDelivery> condition) {
+        return heldMessages.stream().anyMatch(condition);
+    }
+
+    /** Like {@link #hasActiveEntities}, but includes those of a shard that is stopping. */
+    boolean hasRunningEntities() {
+        ShardHost current = servingOrStoppingHost();
+        return current != null && !current.activations().isEmpty();
+    }
+
     boolean isHosted() {
         return host != null;
     }
@@ -551,13 +586,6 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
     boolean hasActiveEntities() {
         ShardHost current = host;
         return current != null && !current.activations().isEmpty();
-    }
-
-    /** Returns the shard's owner actor, or null if this node does not host the shard. */
-    @Nullable
-    ActorRef ownerActor() {
-        ShardHost current = host;
-        return current == null ? null : current.ownerActor();
     }
 
     /**
@@ -686,7 +714,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
         synchronized (this) {
             boolean isDelayed = isDelayed(delivery, waits);
             if (target != holdTarget && !isDelayed) {
-                return target.deliver(delivery);
+                return target.deliver(delivery, mayOverdraw);
             }
             if (!heldMessages.offer(delivery, mayOverdraw, isDelayed)) {
                 if (isDelayed) {
@@ -712,10 +740,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler {
      * If the shard has stopped on this node, the message is held until the shard has been started again, here or
      * elsewhere.
      */
-    private @Nullable String deliverLocally(RequestDelivery delivery) {
+    private @Nullable String deliverLocally(RequestDelivery delivery, boolean mayOverdraw) {
         ShardHost localHost = host;
         if (localHost == null) {
-            return hold(delivery, false);
+            return hold(delivery, mayOverdraw);
         }
         region.recordDelivery(delivery.entityId(), shard);
         localHost.deliver(delivery);

@@ -452,7 +452,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         try {
             Activation previous = cachedActivation;
             cache(route.sendFromHandler(delivery, previous), previous);
-        } catch (Overloaded | UnserializableMessage rejected) {
+        } catch (Overloaded | NotOwner | UnserializableMessage rejected) {
             gateway.tellRetrier().recordDropped(String.valueOf(rejected.getMessage()));
         }
     }

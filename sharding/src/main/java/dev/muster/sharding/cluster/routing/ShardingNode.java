@@ -6,6 +6,8 @@ import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.cluster.handoff.LeaveStatus;
+import dev.muster.sharding.cluster.handoff.LeaveView;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.PlacementRoles;
 import dev.muster.sharding.cluster.placement.ShardBalancing;
@@ -43,7 +45,6 @@ import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.Cluster;
@@ -61,17 +62,8 @@ import org.slf4j.Logger;
 public final class ShardingNode implements TransportHandler, WorkflowFeatures, EntityGateway.Directory {
     /** The maximum interval between a sender's locate requests for a shard. */
     static final Duration MAX_LOCATE_BACKOFF = Duration.ofSeconds(1);
-    /** How long an owner waits for a shard to quiesce before it abandons the hand-off. */
-    static final Duration HAND_OFF_PREPARE_TIMEOUT = Duration.ofSeconds(5);
-
-    /**
-     * How long a quiesced shard waits for Pekko to stop it. This is long because shards move one after another when a
-     * node leaves.
-     */
-    static final Duration HAND_OFF_STOP_TIMEOUT = Duration.ofSeconds(20);
-
-    /** How often a message of a hand-off is repeated until it is answered, because a broken connection may lose it. */
-    static final Duration HAND_OFF_REPEAT_INTERVAL = Duration.ofMillis(500);
+    /** The attempt number of a locate request that only starts its shard. */
+    static final long START_ONLY = 0;
 
     private static final Logger LOG = OneLineLogger.of(ShardingNode.class);
     private static final String KEEP_ROLLBACK_KEY = "muster.keep-rollback";
@@ -102,7 +94,8 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     private final ShardBalancing balancing;
     private final SenderHandOff senderHandOff;
     private final ActorRef controlActor;
-    private final GracefulLeave gracefulLeave = new GracefulLeave(this);
+    private final GracefulLeave gracefulLeave;
+    private final RunningShards runningShards = new RunningShards();
 
     private ShardingNode(ExtendedActorSystem system) {
         this.system = system;
@@ -120,6 +113,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         this.transport = StreamTransport.of(system);
         this.asks = AskRegistry.of(system);
         this.balancing = new ShardBalancing(config, this::requestLoadReport, this::couldUseGroupCommit);
+        this.gracefulLeave = new GracefulLeave(this);
         this.senderHandOff = new SenderHandOff(this);
         this.controlActor = ShardControlActor.start(system, this);
         transport.start(this);
@@ -266,34 +260,32 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
 
     /**
      * Returns the actor that routes locate requests to the shard owners, normally Pekko's local region. That region
-     * stops before the node does, so a leaving node uses a random other member that hosts the type. A call-only node
+     * stops when its type has been handed off, so the node then uses a random other host. A call-only node
      * always does, because its own region would buffer the requests while there is no host, and delay the shutdown.
      */
     ActorRef locatorFor(EntityRegion region) {
-        if (region.isHosting() && !gracefulLeave.isHandingOff()) {
+        String typeName = region.typeContext().typeName();
+        LeaveView leave = gracefulLeave.view();
+        if (region.isHosting() && leave.keeps(typeName)) {
             return region.pekkoRegion();
         }
-        List<Member> hosts = otherAvailableHosts(region.typeContext().typeName());
-        if (hosts.isEmpty()) {
-            return region.isHosting()
-                    ? region.pekkoRegion()
-                    : Adapter.toClassic(Adapter.toTyped(system).ignoreRef());
-        }
-        return controlActorOf(idOf(
-                hosts.get(ThreadLocalRandom.current().nextInt(hosts.size())).uniqueAddress()));
+        List<NodeId> hosts = leave.successors(typeName, otherAvailableHosts(typeName));
+        return hosts.isEmpty()
+                ? Adapter.toClassic(Adapter.toTyped(system).ignoreRef())
+                : controlActorOf(hosts.get(ThreadLocalRandom.current().nextInt(hosts.size())));
     }
 
     /** Returns the other members that host an entity type and are up and reachable. */
-    List<Member> otherAvailableHosts(String typeName) {
+    List<NodeId> otherAvailableHosts(String typeName) {
         CurrentClusterState state = cluster.state();
         Set<Member> unreachable = state.getUnreachable();
-        List<Member> hosts = new ArrayList<>();
+        List<NodeId> hosts = new ArrayList<>();
         for (Member member : state.getMembers()) {
             if (member.status().equals(MemberStatus.up())
                     && !member.equals(cluster.selfMember())
                     && !unreachable.contains(member)
                     && TypeRoles.hostsType(member.getRoles(), typeName)) {
-                hosts.add(member);
+                hosts.add(idOf(member.uniqueAddress()));
             }
         }
         return hosts;
@@ -310,28 +302,18 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         return hosts;
     }
 
-    /**
-     * Starts a shard on the node it is allocated to, by sending a locate request whose reply is ignored. A node that is
-     * shutting down does not use its own region for this, because the region would delay the shutdown until it gets a
-     * reply.
-     */
+    /** Starts a shard on the node it is allocated to, by sending a locate request whose reply is ignored. */
     void startShard(EntityRegion region, int shard) {
-        ActorRef locator = locatorFor(region);
-        if (!locator.equals(region.pekkoRegion())
-                || CoordinatedShutdown.get(system).getShutdownReason().isEmpty()) {
-            locator.tell(new LocateShard(region.typeContext().typeName(), shard, 0, self), ActorRef.noSender());
-        }
+        locatorFor(region)
+                .tell(new LocateShard(region.typeContext().typeName(), shard, START_ONLY, self), ActorRef.noSender());
     }
 
-    /**
-     * Passes a locate request from a leaving or call-only member to Pekko's local region. The last host drops it while
-     * it leaves, because its region would delay the shutdown until the shard had a new home.
-     */
+    /** Passes a locate request from a leaving or call-only member to Pekko's local region. */
     void forwardLocateRequest(LocateShard request) {
         EntityRegion region = regions.get(request.type());
-        boolean isLastHostLeaving = gracefulLeave.isHandingOff()
-                && otherAvailableHosts(request.type()).isEmpty();
-        if (region != null && region.isHosting() && !isLastHostLeaving) {
+        if (region != null
+                && region.isHosting()
+                && !gracefulLeave.view().closed().contains(request.type())) {
             region.pekkoRegion().tell(request, ActorRef.noSender());
         }
     }
@@ -418,7 +400,6 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
                 delivery = request.delivery().withReplyTo(EndedAttempt.INSTANCE);
             }
             if (delivery != null) {
-                gracefulLeave.onRequestTakenBack();
                 router.takeBack(from, request.epoch(), delivery);
             }
         });
@@ -444,8 +425,13 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     }
 
     @Override
-    public void onLeaving(NodeId node) {
-        gracefulLeave.onOtherLeaving(node);
+    public void onLeaving(NodeId node, LeaveStatus status) {
+        gracefulLeave.onStatus(node, status);
+    }
+
+    @Override
+    public boolean hasLeftGracefully(NodeId node) {
+        return gracefulLeave.view().hasClosed(node);
     }
 
     @Override
@@ -540,7 +526,6 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
 
     @Override
     public void onUnsentRequest(NodeId node, StreamItem.Request request) {
-        gracefulLeave.onRequestTakenBack();
         router(request.delivery().entityType(), request.shard())
                 .ifPresent(router -> router.onUnsentRequest(node, request.epoch(), request.delivery()));
     }
@@ -570,11 +555,11 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
             }
         }
         handOffs.values().forEach(coordinator -> coordinator.onMemberRemoved(node));
-        gracefulLeave.onMemberRemoved(node);
         senderHandOff.onMemberRemoved(node);
         shardingMembers.remove(node);
         return CompletableFuture.allOf(gracePeriods.toArray(CompletableFuture[]::new))
-                .thenComposeAsync(elapsed -> transport.onNodeRemoved(node), transport.executor());
+                .thenComposeAsync(elapsed -> transport.onNodeRemoved(node), transport.executor())
+                .thenRun(() -> gracefulLeave.onMemberRemoved(node));
     }
 
     /** Returns whether a message to a type would only be buffered, and delay this node's shutdown. */
@@ -584,6 +569,10 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
 
     SenderHandOff senderHandOff() {
         return senderHandOff;
+    }
+
+    RunningShards runningShards() {
+        return runningShards;
     }
 
     GracefulLeave gracefulLeave() {

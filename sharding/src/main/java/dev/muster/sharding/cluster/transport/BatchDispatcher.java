@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.Admission;
@@ -104,8 +105,8 @@ final class BatchDispatcher implements StreamItemCodec.Handler {
     }
 
     @Override
-    public void onLeaving() {
-        dispatchSafely(() -> transport.handler().onLeaving(from));
+    public void onLeaving(LeaveStatus status) {
+        dispatchSafely(() -> transport.handler().onLeaving(from, status));
     }
 
     @Override

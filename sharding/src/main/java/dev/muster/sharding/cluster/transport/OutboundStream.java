@@ -72,6 +72,7 @@ public final class OutboundStream implements Runnable {
     private final RemoteReceiver receiver;
     private final Queue<StreamItem> queue = new ConcurrentLinkedQueue<>();
     private final UnsentItems unsent;
+    private final UndeliveredWork work = new UndeliveredWork();
     private final AtomicLong nextDropWarningNanos = new AtomicLong(System.nanoTime());
 
     private final AtomicBoolean isScheduled = new AtomicBoolean();
@@ -82,6 +83,9 @@ public final class OutboundStream implements Runnable {
     private volatile StreamPosition sent = StreamPosition.START;
     /** The latest position that the receiver has acknowledged. */
     private volatile StreamPosition acknowledged = StreamPosition.START;
+    /** The number of the last batch that contained a reply. */
+    private volatile long lastReplyBatch;
+
     /** The pauses in the latest credit. */
     private volatile Pauses pauses = Pauses.NONE;
     /** Whether a credit has arrived that the send task has not applied yet. */
@@ -151,11 +155,15 @@ public final class OutboundStream implements Runnable {
      * @throws UnserializableMessage if the request is a tell, which has no reply to fail, and exceeds the receiver's
      *     size limit
      */
-    boolean offerRequest(StreamItem.Request request) {
+    boolean offerRequest(StreamItem.Request request, boolean mayOverdraw) {
         if (request.delivery().replyTo().isOneWay()) {
             receiver.requireWithinSizeLimit(request);
         }
-        if (!unsent.hasRoomForRequest(request.delivery(), pauses) || isPausedDuringShutdown(request.delivery())) {
+        boolean hasRoom =
+                unsent.hasRoomForRequest(request.delivery(), pauses) && !isPausedDuringShutdown(request.delivery());
+        if (!hasRoom
+                && !(mayOverdraw
+                        && transport.budget().mayOverdraw(request.delivery().estimatedBytes()))) {
             transport.counters().streamOverflows.increment();
             transport.budget().recordRefusal(MemoryUse.UNSENT_REQUESTS);
             return false;
@@ -230,6 +238,7 @@ public final class OutboundStream implements Runnable {
         if (item instanceof StreamItem.Request request) {
             request.delivery().markWaiting();
         }
+        work.onQueued(item);
         unsent.add(item);
         queue.add(item);
         if (blockedOn != BlockedOn.ALL || isClosed) {
@@ -285,6 +294,14 @@ public final class OutboundStream implements Runnable {
         isClosed = true;
         schedule();
         return removalReported;
+    }
+
+    int undeliveredWorkCount() {
+        return work.count();
+    }
+
+    boolean hasUndeliveredReplies() {
+        return unsent.hasReplies() || acknowledged.batches() < lastReplyBatch;
     }
 
     Collection<StreamItem.FlushMarker> unsentFlushes() {
@@ -366,6 +383,7 @@ public final class OutboundStream implements Runnable {
         StreamPosition position = acknowledged; // Read first, so that the pauses are at least as recent.
         sequencer.setPauses(transport.isShuttingDown() ? Pauses.NONE : pauses);
         window.onCredit(position);
+        work.removeUpTo(position.batches());
         for (SendWindow.Batch batch : window.onGap(reportedRound)) {
             transport.counters().resentMessages.add(batch.messageCount());
             transmit(batch);
@@ -521,7 +539,7 @@ public final class OutboundStream implements Runnable {
      */
     private @Nullable EncodedItem encodeOrReject(StreamItem item) {
         if (item instanceof StreamItem.Request ask && ask.delivery().replyTo().isFinished()) {
-            unsent.remove(item);
+            discard(item);
             return null;
         }
         try {
@@ -530,7 +548,7 @@ public final class OutboundStream implements Runnable {
             }
             return new EncodedItem(item, StreamItemCodec.write(item, transport.protocols()));
         } catch (UnserializableMessage unserializable) {
-            unsent.remove(item);
+            discard(item);
             receiver.rejectUnserializable(item, String.valueOf(unserializable.getMessage()));
             return null;
         }
@@ -539,14 +557,24 @@ public final class OutboundStream implements Runnable {
     /** Removes an ask and returns false if it has just expired, because its caller relies on its not being sent. */
     private boolean tryEndWaiting(StreamItem item) {
         if (item instanceof StreamItem.Request request && !request.delivery().tryEndWaiting()) {
-            unsent.remove(item);
+            discard(item);
             return false;
         }
         return true;
     }
 
+    private void discard(StreamItem item) {
+        unsent.remove(item);
+        work.onDiscarded(item);
+    }
+
     private void markSent(StreamItem item) {
         unsent.remove(item);
+        long batchNumber = window.sent().batches() + 1;
+        work.onSent(item, batchNumber);
+        if (item instanceof StreamItem.Reply && lastReplyBatch != batchNumber) {
+            lastReplyBatch = batchNumber;
+        }
         if (item instanceof StreamItem.Request request) {
             request.delivery().replyTo().markSentTo(destination.node());
         }
@@ -563,13 +591,15 @@ public final class OutboundStream implements Runnable {
         }
         largeItem = null;
         if (!removalReported.isDone()) {
+            work.removeUpTo(acknowledged.batches());
+            receiver.onUnacknowledgedTells(work.removeUpTo(Long.MAX_VALUE));
             transport.handler().onNodeRemoved(destination.node());
             removalReported.complete(null);
         }
     }
 
     private void drop(StreamItem item) {
-        unsent.remove(item);
+        discard(item);
         receiver.onUnsent(item);
     }
 }

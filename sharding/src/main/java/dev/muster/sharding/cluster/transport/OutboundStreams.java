@@ -33,8 +33,13 @@ public final class OutboundStreams {
 
     /** Enqueues a request, or returns false if the stream's queue is full. */
     public boolean offer(int shard, long epoch, RequestDelivery delivery) {
+        return offer(shard, epoch, delivery, false);
+    }
+
+    /** Like the other overload, but a request that may overdraw is bounded only by the node's memory budget. */
+    public boolean offer(int shard, long epoch, RequestDelivery delivery, boolean mayOverdraw) {
         return streamForKey(delivery.entityId().hashCode())
-                .offerRequest(new StreamItem.Request(shard, epoch, delivery));
+                .offerRequest(new StreamItem.Request(shard, epoch, delivery), mayOverdraw);
     }
 
     /** Enqueues a request that was held until its shard was located, regardless of the queue limit. */
@@ -67,6 +72,15 @@ public final class OutboundStreams {
      */
     public boolean isDelivered() {
         return queuedCount() == 0 && !(hasAnswered && isAwaitingCredit());
+    }
+
+    /** Returns the number of tells, and of asks from entities, that the node has not acknowledged. */
+    public int undeliveredWorkCount() {
+        return streams.stream().mapToInt(OutboundStream::undeliveredWorkCount).sum();
+    }
+
+    public boolean hasUndeliveredReplies() {
+        return streams.stream().anyMatch(OutboundStream::hasUndeliveredReplies);
     }
 
     /** Returns whether a flush marker of the shard has not been sent yet, and so possibly requests before it. */

@@ -1,18 +1,22 @@
 package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.MessageLimit;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Represents the node at the other end of an outbound stream. It checks messages against that node's size limit, and
  * fails those that cannot be sent. Thread safe.
  */
 final class RemoteReceiver {
+    private static final Logger LOG = OneLineLogger.of(RemoteReceiver.class);
+
     private final StreamTransport transport;
     private final NodeId node;
     /** Null until the node has advertised its size limit. */
@@ -62,6 +66,14 @@ final class RemoteReceiver {
             transport
                     .replyExecutor()
                     .execute(() -> request.delivery().replyTo().fail(ReplyStatus.UNSERIALIZABLE, reason));
+        }
+    }
+
+    /** Counts the tells that were in flight when the node was removed. They may have run, so they are not sent again. */
+    void onUnacknowledgedTells(int count) {
+        if (count > 0 && !transport.handler().hasLeftGracefully(node)) {
+            transport.counters().undeliveredRequests.add(count);
+            LOG.warn("[{}] was removed before it acknowledged [{}] tells, which may be lost", node.address(), count);
         }
     }
 

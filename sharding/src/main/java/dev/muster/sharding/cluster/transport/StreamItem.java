@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -107,13 +108,14 @@ public sealed interface StreamItem {
         }
     }
 
-    /** Announces that the sending node is shutting down, so that it should not be given any requests to forward. */
-    enum Leaving implements StreamItem {
-        INSTANCE;
-
+    /** Reports how far the sending node's leave has come. The previous release reads only that it is leaving. */
+    record Leaving(LeaveStatus status) implements StreamItem {
         @Override
         public int payloadBytes() {
-            return 0;
+            return status.handedOff().entrySet().stream()
+                    .mapToInt(type -> type.getKey().length()
+                            + Integer.BYTES * type.getValue().size())
+                    .sum();
         }
     }
 

@@ -5,6 +5,7 @@ import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
@@ -24,6 +25,8 @@ import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.request.WireFields;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +64,8 @@ public final class StreamItemCodec {
     /** The purposes in the order of their wire codes. */
     private static final List<Purpose> PURPOSES = List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION);
 
+    private static final List<LeaveStatus.Stage> STAGES = List.of(LeaveStatus.Stage.values());
+
     /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
     private static final int MAX_MESSAGE_BYTES = WireCodec.MAX_VALUE_BYTES + (64 << 10);
 
@@ -91,7 +96,7 @@ public final class StreamItemCodec {
 
         void onAwaitSender(StreamItem.AwaitSender item);
 
-        void onLeaving();
+        void onLeaving(LeaveStatus status);
 
         /**
          * Receives a chunk of a large message. Once all chunks have arrived, {@link #readReassembled} decodes the
@@ -155,8 +160,29 @@ public final class StreamItemCodec {
                     .writeVarint(await.recipientShards().size());
             await.recipientShards().forEach(out::writeVarint);
             out.writeVarint(await.isOver() ? 1 : 0);
+        } else if (item instanceof StreamItem.Leaving leaving) {
+            writeLeaveStatus(leaving.status(), out);
         }
         return new Cbor(out.toBytes());
+    }
+
+    private static void writeLeaveStatus(LeaveStatus status, FrameWriter out) {
+        out.writeVarint(STAGES.indexOf(status.stage()))
+                .writeVarint(status.handedOff().size());
+        status.handedOff().forEach((typeName, shards) -> {
+            out.writeString(typeName).writeVarint(shards.size());
+            shards.forEach(out::writeVarint);
+        });
+        out.writeVarint(status.idleVersion()).writeVarint(status.question()).writeVarint(status.answer());
+    }
+
+    private static LeaveStatus readLeaveStatus(FrameReader in) {
+        LeaveStatus.Stage stage = STAGES.get((int) in.readVarintAtMost(STAGES.size() - 1));
+        Map<String, List<Integer>> handedOff = new TreeMap<>();
+        for (long left = in.readVarint(); left > 0; left--) {
+            handedOff.put(WireFields.readName(in), readShards(in));
+        }
+        return new LeaveStatus(stage, handedOff, in.readVarint(), in.readVarint(), in.readVarint());
     }
 
     private static List<Integer> readShards(FrameReader in) {
@@ -359,8 +385,9 @@ public final class StreamItemCodec {
                 handler.onAwaitSender(item);
             }
             case LEAVING -> {
+                LeaveStatus status = in.hasMoreInSection(end) ? readLeaveStatus(in) : LeaveStatus.UNCOORDINATED;
                 in.endSection(end);
-                handler.onLeaving();
+                handler.onLeaving(status);
             }
             default -> {
                 in.endSection(end);

@@ -16,12 +16,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.remote.AddressUidExtension;
@@ -81,10 +79,6 @@ public final class StreamTransport implements Extension {
                 OnDemandTimer.delayed(system.scheduler(), SilenceDetector.TICK, executor),
                 () -> streams.values().forEach(OutboundStreams::tick),
                 () -> streams.values().stream().anyMatch(OutboundStreams::needsTick));
-        CoordinatedShutdown.get(system).addTask(CoordinatedShutdown.PhaseClusterLeave(), "muster-paused-tells", () -> {
-            sendPausedTells();
-            return CompletableFuture.completedFuture(Done.done());
-        });
     }
 
     /** Returns the transport of an actor system, which must have a remote address. */

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -36,8 +37,13 @@ public interface TransportHandler {
     /** Handles the start or the end of a wait for the requests that a shard's entities have sent on another node. */
     default void onAwaitSender(NodeId from, StreamItem.AwaitSender item) {}
 
-    /** Called when another node has begun to shut down. */
-    default void onLeaving(NodeId node) {}
+    /** Called when another node has begun to shut down, and whenever its leave advances. */
+    default void onLeaving(NodeId node, LeaveStatus status) {}
+
+    /** Returns whether a node has finished its leave, in which its shards have received all requests in flight. */
+    default boolean hasLeftGracefully(NodeId node) {
+        return false;
+    }
 
     /** Handles a tell from this node that the receiver cannot execute yet. Called on the reply executor. */
     void onTellReturned(RequestDelivery delivery, String reason);

@@ -142,6 +142,10 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
         return requests.count.get() + replies.count.get() + handOffs.count.get();
     }
 
+    boolean hasReplies() {
+        return replies.count.get() > 0;
+    }
+
     boolean hasThrottledRequests() {
         return throttledCount.get() > 0;
     }

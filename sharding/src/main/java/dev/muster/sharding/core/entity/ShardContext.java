@@ -5,9 +5,9 @@ import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import dev.muster.sharding.core.keyed.KeyedRequests;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.keyed.UnstoredReplies;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorRef;
@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardContext {
     /** How long work that cannot be handed over may delay a hand-off. */
-    public static final long HAND_OFF_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    public static final long HAND_OFF_GRACE_NANOS =
+            HandOffDeadlines.DEFAULT.backgroundWork().toNanos();
 
     private final LocalEntities entities;
     private final ActorRef ownerActor;

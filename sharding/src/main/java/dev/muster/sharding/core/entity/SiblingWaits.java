@@ -1,12 +1,12 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,8 @@ public record SiblingWaits(Set<Pair> pairs) {
      * How long the work of an awaited entity may delay its shard. With another second for the last replies, the shard
      * moves before the asks of other callers reach the default timeout of five seconds.
      */
-    private static final long MAX_AWAITED_WORK_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long MAX_AWAITED_WORK_NANOS =
+            HandOffDeadlines.DEFAULT.awaitedWork().toNanos();
 
     /** The two ends of a request between siblings. */
     public record Pair(EntityName sender, EntityName recipient) {

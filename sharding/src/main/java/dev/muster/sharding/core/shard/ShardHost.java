@@ -21,7 +21,6 @@ import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -58,8 +57,7 @@ public final class ShardHost {
     private volatile Runnable onStopped = () -> {};
     private final CompletableFuture<Void> allEntitiesStopped = new CompletableFuture<>();
 
-    /** How long the entities of a stopping shard work off their queues before {@link #handBackQueues}. */
-    public static final Duration QUEUE_GRACE_PERIOD = Duration.ofSeconds(1);
+    private volatile boolean servesOnlyRequests;
 
     /** Sent to the owner actor when the stopping shard has no active entities left. */
     public enum AllPassivated implements NoSerializationVerificationNeeded, DeadLetterSuppression {
@@ -263,16 +261,32 @@ public final class ShardHost {
         return shard.entities().hasLease();
     }
 
+    /** Leaves remembered entities, reminders and outboxes to the next owner, because this node is about to stop. */
+    public void serveOnlyRequests() {
+        servesOnlyRequests = true;
+    }
+
+    private boolean startsStoredWork() {
+        return !shard.isStopping() && !servesOnlyRequests;
+    }
+
+    /** Returns the number of requests that are queued or being handled. The result may be stale. */
+    public long backlog() {
+        return activations.values().stream()
+                .mapToLong(entity -> entity.waitingRequests() + (entity.currentRequest() == null ? 0L : 1L))
+                .sum();
+    }
+
     /** Activates an entity without a request. The owner actor calls this for remembered entities. */
     public void activate(String entityId) {
-        if (!shard.isStopping()) {
+        if (startsStoredWork()) {
             getOrCreateActivation(entityId).tell(Control.ACTIVATE);
         }
     }
 
     /** Takes a remembered entity off the list if its erasure has committed, and otherwise activates it. */
     public void resumeErasure(String entityId) {
-        while (!shard.isStopping()) {
+        while (startsStoredWork()) {
             Activation activation = getOrCreateActivation(entityId);
             if (activation.tell(Control.RESUME_ERASURE)) {
                 return;
@@ -286,7 +300,7 @@ public final class ShardHost {
      * schedule.
      */
     public void wake(String entityId) {
-        while (!shard.isStopping()) {
+        while (startsStoredWork()) {
             Activation activation = getOrCreateActivation(entityId);
             if (activation.requestWakeup()) {
                 return;

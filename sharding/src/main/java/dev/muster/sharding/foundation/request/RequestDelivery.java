@@ -170,6 +170,11 @@ public record RequestDelivery(
         return key == null || key instanceof IdempotencyKey;
     }
 
+    /** Returns whether this is a tell or an entity's ask, whose sender may stop without ever learning of a failure. */
+    public boolean outlivesSender() {
+        return replyTo.isOneWay() || sender != null;
+    }
+
     /** Returns the reply target if this is a caller's ask, and null for a tell or a stored message, which never expire. */
     public @Nullable ExpiringAsk expiringAsk() {
         return !replyTo.isOneWay() && isFromCaller() && replyTo instanceof ExpiringAsk ask ? ask : null;

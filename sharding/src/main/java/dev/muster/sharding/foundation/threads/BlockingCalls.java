@@ -22,6 +22,8 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
     /** The limit on running and queued calls together. */
     static final int MAX_CALLS = 10_000;
 
+    private static final ThreadLocal<Boolean> IS_IN_CALL = ThreadLocal.withInitial(() -> false);
+
     private final String typeName;
     private final ThreadFactory threadFactory;
 
@@ -72,6 +74,11 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
         return call::abort;
     }
 
+    /** Returns whether the current thread runs an entity's blocking call. Such a thread runs nothing else. */
+    public static boolean isInCall() {
+        return IS_IN_CALL.get();
+    }
+
     int inProgressCount() {
         return calls.size();
     }
@@ -94,6 +101,7 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
         @Override
         public void run() {
             try {
+                IS_IN_CALL.set(true);
                 super.run();
             } finally {
                 release();

@@ -5,6 +5,7 @@ import dev.muster.sharding.cluster.routing.ShardStorageActors;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.core.watch.Watchers;
 import dev.muster.sharding.foundation.codec.ShardingStats;
@@ -109,7 +110,7 @@ public final class SimulatedShard {
             boolean hasGracePeriod = Long.bitCount(node.scheduler().nanoTime()) % 2 == 0;
             handBackTimer = node.scheduler()
                     .runAfter(
-                            hasGracePeriod ? ShardHost.QUEUE_GRACE_PERIOD.toNanos() : 0,
+                            hasGracePeriod ? HandOffDeadlines.DEFAULT.queues().toNanos() : 0,
                             () -> stopping.handBackQueues(this::takeBack));
         }
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import dev.muster.sharding.cluster.transport.MessageChunk;
 import dev.muster.sharding.cluster.transport.RemoteAsk;
 import dev.muster.sharding.cluster.transport.StreamBatch;
@@ -94,7 +95,7 @@ class EnvelopeFuzzTest {
         }
 
         @Override
-        public void onLeaving() {
+        public void onLeaving(LeaveStatus status) {
             items++;
         }
 

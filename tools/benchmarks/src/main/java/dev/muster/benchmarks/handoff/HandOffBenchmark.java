@@ -5,6 +5,7 @@ import dev.muster.benchmarks.load.BenchNodeConfig;
 import dev.muster.benchmarks.load.SubjectKind;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.BuildVariant;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.measure.RoundOrder;
 import dev.muster.benchmarks.process.BenchProcess;
@@ -49,20 +50,20 @@ public final class HandOffBenchmark {
         HandOffBenchmark benchmark = new HandOffBenchmark(options, sheet);
         BenchCluster.describeMachineAndPekko(sheet);
         List<String> changes = options.choices("modes", new Defaults("leave,join", "leave"), List.of("leave", "join"));
-        List<String> labels = options.choices(
-                "subjects",
+        List<BuildVariant> variants = BuildVariant.fromOptions(
+                options,
                 new Defaults(String.join(",", SubjectKind.clusteredLabels()), "muster"),
                 SubjectKind.clusteredLabels());
-        sheet.setColumnOrder(labels);
+        sheet.setColumnOrder(variants.stream().map(BuildVariant::label).toList());
         int rounds = options.intValue("rounds", new Defaults("8", "1"), 1000);
         for (int round = 0; round < rounds; round++) {
             sheet.reportProgress("round " + (round + 1) + " of " + rounds);
-            for (String label : RoundOrder.forRound(labels, round)) {
+            for (BuildVariant variant : RoundOrder.forRound(variants, round)) {
                 if (changes.contains("leave")) {
-                    benchmark.measureLeave(SubjectKind.fromLabel(label));
+                    benchmark.measureLeave(variant);
                 }
                 if (changes.contains("join")) {
-                    benchmark.measureJoin(SubjectKind.fromLabel(label));
+                    benchmark.measureJoin(variant);
                 }
             }
         }
@@ -72,9 +73,9 @@ public final class HandOffBenchmark {
      * The oldest node, which runs the coordinator, is the one that stays. A new coordinator would wait for two nodes
      * again before allocating any shard.
      */
-    private void measureLeave(SubjectKind kind) throws IOException, InterruptedException {
+    private void measureLeave(BuildVariant variant) throws IOException, InterruptedException {
         try (BenchCluster cluster = BenchCluster.create(new BenchCluster.ClusterSpec(
-                        HandOffNode.class, kind, 1, SHARDS, BenchNodeConfig.NO_PASSIVATION))
+                        HandOffNode.class, variant, 1, SHARDS, BenchNodeConfig.NO_PASSIVATION))
                 .startNodes(1)
                 .startNodes(1)) {
             BenchProcess stayingNode = cluster.child(0);
@@ -91,9 +92,9 @@ public final class HandOffBenchmark {
         }
     }
 
-    private void measureJoin(SubjectKind kind) throws IOException, InterruptedException {
+    private void measureJoin(BuildVariant variant) throws IOException, InterruptedException {
         try (BenchCluster cluster = BenchCluster.create(new BenchCluster.ClusterSpec(
-                        HandOffNode.class, kind, 1, SHARDS, BenchNodeConfig.NO_PASSIVATION))
+                        HandOffNode.class, variant, 1, SHARDS, BenchNodeConfig.NO_PASSIVATION))
                 .startNodes(1)) {
             startSending(cluster.child(0));
             Thread.sleep(STEADY_LOAD_TIME.toMillis());

@@ -3,6 +3,7 @@ package dev.muster.benchmarks.restart;
 import dev.muster.benchmarks.load.BenchCluster;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
+import dev.muster.benchmarks.measure.BuildVariant;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.measure.RoundOrder;
 import dev.muster.benchmarks.process.BenchProcess;
@@ -50,38 +51,38 @@ public final class RestartBenchmark {
         BenchCluster.describeMachineAndPekko(sheet);
         sheet.addNote("additional JVM flags: " + String.join(" ", RestartCluster.JVM_FLAGS));
         List<String> modes = options.choices("modes", new Defaults(String.join(",", MODES), "quiet,leave"), MODES);
-        List<String> labels = options.choices(
-                "subjects", new Defaults(String.join(",", RestartSubject.labels()), "muster"), RestartSubject.labels());
-        sheet.setColumnOrder(labels);
+        List<BuildVariant> variants = BuildVariant.fromOptions(
+                options, new Defaults(String.join(",", RestartSubject.labels()), "muster"), RestartSubject.labels());
+        sheet.setColumnOrder(variants.stream().map(BuildVariant::label).toList());
         int rounds = options.intValue("rounds", new Defaults("3", "1"), 1000);
         for (int round = 0; round < rounds; round++) {
-            for (String label : RoundOrder.forRound(labels, round)) {
-                sheet.reportProgress("round " + (round + 1) + " of " + rounds + ", " + label);
-                benchmark.measure(RestartSubject.fromLabel(label), modes);
+            for (BuildVariant variant : RoundOrder.forRound(variants, round)) {
+                sheet.reportProgress("round " + (round + 1) + " of " + rounds + ", " + variant.label());
+                benchmark.measure(variant, modes);
             }
         }
     }
 
-    private void measure(RestartSubject subject, List<String> modes) throws IOException, InterruptedException {
+    private void measure(BuildVariant variant, List<String> modes) throws IOException, InterruptedException {
         if (modes.contains("burst")) {
-            try (RestartCluster cluster = new RestartCluster(subject, 1, shards, entities, Profile.LOCAL)) {
-                measureAfterStart(subject, cluster, "burst");
+            try (RestartCluster cluster = new RestartCluster(variant, 1, shards, entities, Profile.LOCAL)) {
+                measureAfterStart(variant, cluster, "burst");
             }
         }
         if (modes.contains("silence")) {
-            try (RestartCluster cluster = new RestartCluster(subject, MANY_NODES, shards, entities, Profile.LAN)) {
-                measureUnderLoad(subject, cluster, "silence");
+            try (RestartCluster cluster = new RestartCluster(variant, MANY_NODES, shards, entities, Profile.LAN)) {
+                measureUnderLoad(variant, cluster, "silence");
             }
         }
         List<String> underLoad =
                 modes.stream().filter(MODES_UNDER_LOAD::contains).toList();
         if (modes.contains("start") || !underLoad.isEmpty()) {
-            try (RestartCluster cluster = new RestartCluster(subject, NODES, shards, entities, Profile.LOCAL)) {
+            try (RestartCluster cluster = new RestartCluster(variant, NODES, shards, entities, Profile.LOCAL)) {
                 if (modes.contains("start")) {
-                    measureAfterStart(subject, cluster, "start");
+                    measureAfterStart(variant, cluster, "start");
                 }
                 for (String mode : underLoad) {
-                    measureUnderLoad(subject, cluster, mode);
+                    measureUnderLoad(variant, cluster, mode);
                 }
             }
         }
@@ -91,17 +92,17 @@ public final class RestartBenchmark {
      * Runs the asks twice. The second pass shows the time that remains once the code is compiled and the shards and
      * entities are active.
      */
-    private void measureAfterStart(RestartSubject subject, RestartCluster cluster, String mode)
+    private void measureAfterStart(BuildVariant variant, RestartCluster cluster, String mode)
             throws IOException, InterruptedException {
         NamedValues results = cluster.ask(0, mode);
         String cell = mode + ", " + shards + " shards";
-        sheet.add(cell, "first reply ms", subject.label(), results.getDouble("first"));
-        sheet.add(cell, "all replies ms", subject.label(), results.getDouble("all"));
-        sheet.add(cell, "second pass ms", subject.label(), cluster.ask(0, mode).getDouble("all"));
+        sheet.add(cell, "first reply ms", variant.label(), results.getDouble("first"));
+        sheet.add(cell, "all replies ms", variant.label(), results.getDouble("all"));
+        sheet.add(cell, "second pass ms", variant.label(), cluster.ask(0, mode).getDouble("all"));
     }
 
     /** Records the latencies of the worst-affected caller and the failures of all callers. */
-    private void measureUnderLoad(RestartSubject subject, RestartCluster cluster, String mode)
+    private void measureUnderLoad(BuildVariant variant, RestartCluster cluster, String mode)
             throws IOException, InterruptedException {
         cluster.restartStoppedNode();
         cluster.ask(0, "fill");
@@ -128,10 +129,10 @@ public final class RestartBenchmark {
                 }));
             default -> results.addAll(runLoadDuring(cluster, List.of(), seconds, () -> {}));
         }
-        sheet.add(mode, "p99 ms", subject.label(), summarize(results, "p99").getMax() / 1e3);
+        sheet.add(mode, "p99 ms", variant.label(), summarize(results, "p99").getMax() / 1e3);
         sheet.add(
-                mode, "longest ms", subject.label(), summarize(results, "most").getMax() / 1e3);
-        sheet.add(mode, "failed", subject.label(), summarize(results, "failed").getSum());
+                mode, "longest ms", variant.label(), summarize(results, "most").getMax() / 1e3);
+        sheet.add(mode, "failed", variant.label(), summarize(results, "failed").getSum());
     }
 
     private static DoubleSummaryStatistics summarize(List<NamedValues> results, String figure) {

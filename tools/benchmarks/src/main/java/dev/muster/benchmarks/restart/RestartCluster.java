@@ -2,6 +2,7 @@ package dev.muster.benchmarks.restart;
 
 import dev.muster.benchmarks.load.BenchNodeConfig;
 import dev.muster.benchmarks.load.NodeEndpoint;
+import dev.muster.benchmarks.measure.BuildVariant;
 import dev.muster.benchmarks.process.BenchProcess;
 import dev.muster.benchmarks.process.HostMachine;
 import dev.muster.benchmarks.process.NamedValues;
@@ -27,7 +28,7 @@ final class RestartCluster implements AutoCloseable {
 
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(3);
 
-    private final RestartSubject subject;
+    private final BuildVariant variant;
     private final Profile profile;
     private final int shards;
     private final int entities;
@@ -37,9 +38,9 @@ final class RestartCluster implements AutoCloseable {
     private OptionalInt stoppedNode = OptionalInt.empty();
 
     /** Starts {@code nodes} nodes concurrently and waits until all have joined. */
-    RestartCluster(RestartSubject subject, int nodes, int shards, int entities, Profile profile)
+    RestartCluster(BuildVariant variant, int nodes, int shards, int entities, Profile profile)
             throws IOException, InterruptedException {
-        this.subject = subject;
+        this.variant = variant;
         this.profile = profile;
         this.shards = shards;
         this.entities = entities;
@@ -67,14 +68,19 @@ final class RestartCluster implements AutoCloseable {
                         BenchNodeConfig.NO_PASSIVATION,
                         directory.resolve("n" + nodeIndex))
                 .toParams()
-                .with("kind", subject.label())
+                .with("kind", variant.subject())
                 .with("entities", entities)
                 .with("folder", directory)
                 .with("places", endpoints.stream().map(NodeEndpoint::address).collect(Collectors.joining(",")));
         List<String> flags = new ArrayList<>(JVM_FLAGS);
-        flags.addAll(subject.jvmFlags());
+        flags.addAll(RestartSubject.fromLabel(variant.subject()).jvmFlags());
         flags.add("-Dmuster.profile=" + profile.name().toLowerCase(Locale.ROOT));
-        return BenchProcess.start(subject.label() + " " + nodeIndex, RestartNode.class, flags, params);
+        return BenchProcess.start(
+                variant.label() + " " + nodeIndex,
+                new BenchProcess.Program(variant.classPath(), RestartNode.class),
+                flags,
+                params,
+                OptionalInt.empty());
     }
 
     /** Asks all entities from every node, so that the entities are active and each node has cached their locations. */

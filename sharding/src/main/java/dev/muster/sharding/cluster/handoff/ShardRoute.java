@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.routing;
+package dev.muster.sharding.cluster.handoff;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.retry.Backoff;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * new lookup gets a new number, so a stale reply cannot open the route. Only a drain waits for senders: if the owner
  * was removed or stopped without preparation, messages in flight are lost either way.
  *
- * <p>Not thread safe; a {@link ShardRouter} guards it and the queue of held messages with one lock.
+ * <p>Not thread safe; a {@code ShardRouter} guards it and the queue of held messages with one lock.
  */
 @Pure
 public final class ShardRoute {

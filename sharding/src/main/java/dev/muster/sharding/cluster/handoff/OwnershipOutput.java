@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.routing;
+package dev.muster.sharding.cluster.handoff;
 
 import dev.muster.membership.NodeId;
 import java.util.List;

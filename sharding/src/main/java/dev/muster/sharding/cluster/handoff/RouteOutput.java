@@ -1,9 +1,9 @@
-package dev.muster.sharding.cluster.routing;
+package dev.muster.sharding.cluster.handoff;
 
 import dev.muster.membership.NodeId;
 
 /**
- * An action that a {@link ShardRoute} returns. Its {@link ShardRouter} performs the actions in order, before releasing
+ * An action that a {@link ShardRoute} returns. Its {@code ShardRouter} performs the actions in order, before releasing
  * its lock.
  */
 public sealed interface RouteOutput {

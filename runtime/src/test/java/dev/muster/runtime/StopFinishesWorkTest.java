@@ -1,0 +1,156 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.NotOwner;
+import dev.muster.sharding.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Nodes that stop finish or pass on the tells that they have accepted, and those that these cause. */
+@Tag("real-time")
+@Tag("extended")
+class StopFinishesWorkTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final int TELLS = 100;
+
+    private final Queue<Integer> arrived = new ConcurrentLinkedQueue<>();
+    private final List<Node> nodes = new ArrayList<>();
+    private String budget = "10 m";
+
+    /** Passes a number on to another entity, alternately from the handler and from {@code onPassivate}. */
+    final class Runner extends Entity<Runner> {
+        record Carry(int number, int legsLeft) implements Request<Runner, Void> {}
+
+        record Bounce() implements Request<Runner, Void> {}
+
+        private final List<Carry> kept = new ArrayList<>();
+
+        Runner() {
+            on(Carry.class, carry -> {
+                if (carry.legsLeft() == 0) {
+                    arrived.add(carry.number());
+                } else if (carry.legsLeft() % 2 == 0) {
+                    passOn(carry);
+                } else {
+                    kept.add(carry);
+                }
+                return done();
+            });
+            on(Bounce.class, bounce -> {
+                entity(Runner.class, id().equals("ping") ? "pong" : "ping").tell(bounce);
+                return done();
+            });
+        }
+
+        @Override
+        protected void onPassivate() {
+            kept.forEach(this::passOn);
+        }
+
+        private void passOn(Carry carry) {
+            entity(Runner.class, id() + "+").tell(new Carry(carry.number(), carry.legsLeft() - 1));
+        }
+    }
+
+    @AfterEach
+    void closeNodes() {
+        closeTogether(nodes);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "3, 2", "3, 3"})
+    void chains_of_tells_end_although_nodes_stop_together(int size, int together) {
+        IntStream.range(0, size).forEach(index -> start());
+        tellChains();
+
+        closeTogether(nodes.subList(0, together));
+        closeTogether(nodes);
+
+        assertThat(arrived).containsExactlyInAnyOrderElementsOf(numbersBelow(TELLS));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void each_tell_during_a_stop_either_runs_or_throws(int size) {
+        IntStream.range(0, size).forEach(index -> start());
+        EntityRef<Runner> runner = nodes.get(0).entity(Runner.class, "last");
+        AtomicInteger accepted = new AtomicInteger();
+        CompletableFuture<Void> listener = inThread(() -> {
+            while (true) {
+                runner.tell(new Runner.Carry(accepted.get(), 0));
+                accepted.incrementAndGet();
+                LockSupport.parkNanos(1_000_000);
+            }
+        });
+        await().atMost(PATIENCE).until(() -> !arrived.isEmpty());
+
+        nodes.forEach(Node::close);
+
+        assertThat(listener).failsWithin(PATIENCE).withThrowableThat().withCauseInstanceOf(NotOwner.class);
+        assertThat(List.copyOf(arrived)).isEqualTo(numbersBelow(accepted.get()));
+    }
+
+    @Test
+    @Tag("slow")
+    void entities_that_tell_each_other_forever_neither_prevent_the_stop_nor_cost_other_tells() {
+        budget = "30 s";
+        start();
+        nodes.get(0).entity(Runner.class, "ping").await(new Runner.Bounce());
+        tellChains();
+
+        closeTogether(nodes);
+
+        assertThat(arrived).containsExactlyInAnyOrderElementsOf(numbersBelow(TELLS));
+    }
+
+    private void tellChains() {
+        for (int number = 0; number < TELLS; number++) {
+            nodes.get(number % nodes.size()).entity(Runner.class, "r" + number).tell(new Runner.Carry(number, 6));
+        }
+    }
+
+    private void start() {
+        Node.Builder builder = Node.named("relay")
+                .profile(Profile.LAN)
+                .host("127.0.0.1")
+                .port(0)
+                .shards(16)
+                .settings(Map.of("pekko.coordinated-shutdown.phases.muster-leave.timeout", budget))
+                .entity(Runner.class, Runner::new);
+        nodes.add((nodes.isEmpty()
+                        ? builder
+                        : builder.seeds(nodes.get(0).self().node().address()))
+                .start());
+    }
+
+    private static void closeTogether(List<Node> leavers) {
+        assertThat(leavers.stream().map(node -> inThread(node::close)).toList())
+                .allSatisfy(closed -> assertThat(closed).succeedsWithin(PATIENCE));
+    }
+
+    private static CompletableFuture<Void> inThread(Runnable work) {
+        return CompletableFuture.runAsync(work, task -> new Thread(task).start());
+    }
+
+    private static List<Integer> numbersBelow(int count) {
+        return IntStream.range(0, count).boxed().toList();
+    }
+}
