@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.handoff;
 
 import dev.muster.sharding.cluster.handoff.HeldOrder.Phase;
+import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.core.entity.SiblingWaits.Pair;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
@@ -123,6 +124,11 @@ public final class HeldMessages {
     public boolean hasHandedBack(@Nullable Pair pair) {
         return order.stream(Phase.HANDED_BACK)
                 .anyMatch(earlier -> earlier.sender() != null && Objects.equals(pair, Pair.of(earlier)));
+    }
+
+    /** Returns false for a queued request that a sibling waits for, unless handling it would overtake an earlier one. */
+    public boolean mayHandBack(RequestDelivery queued, SiblingWaits waits) {
+        return !waits.covers(queued) || hasHandedBack(Pair.of(queued));
     }
 
     /** Removes the requests between these pairs of entities, unless they would overtake others, and returns them. */

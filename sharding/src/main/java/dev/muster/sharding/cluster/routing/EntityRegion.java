@@ -23,7 +23,6 @@ import dev.muster.sharding.foundation.observation.HotKeysTracker;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.subscription.Subscriptions;
-import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.foundation.threads.OnDemandTimer;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -89,9 +88,9 @@ public final class EntityRegion implements EntityGateway {
         this.entities = new LocalEntities(
                 node.system(),
                 typeContext,
-                EntityThreads.of(node.system()),
+                node.asks().threads(),
                 node.asks().budget(),
-                node.lease()::isValid,
+                node.cluster()::hasLease,
                 node.self().address(),
                 DeclaredQueries.of(node.system()).namesOf(typeContext.typeName()));
         this.placement = node.placementOf(typeContext.typeName());
@@ -262,7 +261,7 @@ public final class EntityRegion implements EntityGateway {
     /** Repeats the locate requests that are due, for shards with held messages. */
     private void retryLocateRequests() {
         if (heldMessageCount() > 0) {
-            long nowNanos = System.nanoTime();
+            long nowNanos = node.nanoTime();
             routers.forEach(router -> router.tick(nowNanos));
         }
     }
@@ -302,7 +301,7 @@ public final class EntityRegion implements EntityGateway {
 
     @Override
     public boolean hasLease() {
-        return node.lease().isValid();
+        return node.hasLease();
     }
 
     @Override
@@ -336,8 +335,7 @@ public final class EntityRegion implements EntityGateway {
      */
     public CompletionStage<Optional<String>> ownerOf(String id) {
         NodeId knownOwner = router(id).owner();
-        if (knownOwner != null
-                && node.lease().isValid()) { // Without a lease, the other members may have moved the shard.
+        if (knownOwner != null && node.hasLease()) { // Without a lease, the other members may have moved the shard.
             return CompletableFuture.completedFuture(Optional.of(knownOwner.address()));
         }
         if (hasNoHost()) {

@@ -12,7 +12,6 @@ import dev.muster.sharding.cluster.handoff.NodeLeave.Output;
 import dev.muster.sharding.cluster.placement.AnnouncedDrains;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
-import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.BlockingCalls;
@@ -27,6 +26,7 @@ import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.slf4j.Logger;
@@ -48,7 +48,6 @@ public final class GracefulLeave {
 
     private final ShardingNode node;
     private final LeaveConditions conditions;
-    private final String shutdownPhase;
     private final CompletableFuture<Done> left = new CompletableFuture<>();
 
     @GuardedBy("this")
@@ -60,24 +59,21 @@ public final class GracefulLeave {
     GracefulLeave(ShardingNode node) {
         this.node = node;
         this.conditions = new LeaveConditions(node);
-        this.shutdownPhase = node.system()
-                        .settings()
-                        .config()
-                        .getStringList(REGION_DEPENDENCIES_KEY)
-                        .contains(PHASE)
+        this.leave = new NodeLeave(HandOffDeadlines.DEFAULT, node.cluster().leaveBudget());
+        this.view = leave.view();
+    }
+
+    static String shutdownPhaseOf(ExtendedActorSystem system) {
+        return system.settings().config().getStringList(REGION_DEPENDENCIES_KEY).contains(PHASE)
                 ? PHASE
                 : CoordinatedShutdown.PhaseBeforeClusterShutdown();
-        Duration timeout = Duration.ofNanos(
-                CoordinatedShutdown.get(node.system()).timeout(shutdownPhase).toNanos());
-        this.leave = new NodeLeave(HandOffDeadlines.DEFAULT, timeout);
-        this.view = leave.view();
     }
 
     void addShutdownTasks() {
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(node.system());
         shutdown.addTask(CoordinatedShutdown.PhaseBeforeServiceUnbind(), "muster-announce-leave", this::announce);
         shutdown.addTask(CoordinatedShutdown.PhaseServiceRequestsDone(), "muster-last-answers", this::awaitPendingAsks);
-        shutdown.addTask(shutdownPhase, "muster-hand-off", this::begin);
+        shutdown.addTask(shutdownPhaseOf(node.system()), "muster-hand-off", this::begin);
     }
 
     LeaveView view() {
@@ -158,11 +154,11 @@ public final class GracefulLeave {
         return delivery.replyTo().isOneWay() ? Origin.APPLICATION_TELL : Origin.APPLICATION_ASK;
     }
 
-    private synchronized CompletionStage<Done> announce() {
+    synchronized CompletionStage<Done> announce() {
         if (!view.isLeaving()) {
             long undeliveredBefore = node.counters().undeliveredRequests.sum();
-            node.system().registerOnTermination(() -> reportDropped(undeliveredBefore));
-            leave.announce(System.nanoTime());
+            node.cluster().onTermination(() -> reportDropped(undeliveredBefore));
+            leave.announce(node.nanoTime());
             tick();
         }
         return CompletableFuture.completedFuture(Done.done());
@@ -178,15 +174,15 @@ public final class GracefulLeave {
                 .handle((all, failure) -> Done.done());
     }
 
-    private synchronized CompletionStage<Done> begin() {
+    synchronized CompletionStage<Done> begin() {
         CompletionStage<Done> unused = announce(); // A shutdown can start at a later phase than the first.
-        leave.begin(System.nanoTime());
+        leave.begin(node.nanoTime());
         return left;
     }
 
     private synchronized void tick() {
         NodeLeave.Phase before = view.phase();
-        List<Output> outputs = leave.tick(System.nanoTime(), conditions);
+        List<Output> outputs = leave.tick(node.nanoTime(), conditions);
         view = leave.view();
         outputs.forEach(this::perform);
         if (view.phase() != before) {
@@ -195,9 +191,7 @@ public final class GracefulLeave {
         if (view.phase() == NodeLeave.Phase.LEFT) {
             onLeft();
         } else {
-            NodeThreads.of(node.system())
-                    .delayed(TICK_INTERVAL, StreamTransport.of(node.system()).executor())
-                    .execute(this::tick);
+            node.cluster().schedule(TICK_INTERVAL, this::tick);
         }
     }
 
@@ -213,7 +207,7 @@ public final class GracefulLeave {
             tellRegion(request.typeName(), ShardRegion.gracefulShutdownInstance());
         } else if (output instanceof Output.RefuseNewWork) {
             conditions.awaitCurrentSenders();
-            StreamTransport.of(node.system()).sendPausedTells();
+            node.transport().sendPausedTells();
         } else if (output instanceof Output.StopShards stop) {
             node.runningShards().stop(stop.typeName());
         } else if (output instanceof Output.ReleaseType release) {

@@ -16,8 +16,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
-import org.apache.pekko.actor.CoordinatedShutdown;
-import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 
@@ -27,7 +25,7 @@ final class LeaveConditions implements NodeLeave.Conditions {
             Set.of(MemberStatus.exiting(), MemberStatus.down(), MemberStatus.removed());
 
     private final ShardingNode node;
-    private final Cluster cluster;
+    private final ClusterAccess cluster;
     private final AtomicLong takenBackCount = new AtomicLong();
 
     /** The routers that a thread may have entered before new work was refused. */
@@ -38,7 +36,7 @@ final class LeaveConditions implements NodeLeave.Conditions {
 
     LeaveConditions(ShardingNode node) {
         this.node = node;
-        this.cluster = Cluster.get(node.system());
+        this.cluster = node.cluster();
     }
 
     void onRequestTakenBack(RequestDelivery delivery) {
@@ -57,19 +55,12 @@ final class LeaveConditions implements NodeLeave.Conditions {
 
     @Override
     public boolean isMember() {
-        MemberStatus status = cluster.selfMember().status();
-        return !cluster.isTerminated()
-                && !status.equals(MemberStatus.down())
-                && !status.equals(MemberStatus.removed())
-                && CoordinatedShutdown.get(node.system())
-                        .getShutdownReason()
-                        .filter(CoordinatedShutdown.clusterDowningReason()::equals)
-                        .isEmpty();
+        return cluster.isMember();
     }
 
     @Override
     public boolean hasLease() {
-        return node.lease().isValid();
+        return node.hasLease();
     }
 
     @Override

@@ -45,8 +45,7 @@ final class QueueHandBack {
      */
     Predicate<RequestDelivery> except(SiblingWaits waits) {
         Set<NodeId> fixed = Set.copyOf(remainingMembers);
-        return delivery ->
-                (!waits.covers(delivery) || router.followsHandedBack(delivery)) && tryHandBack(delivery, fixed);
+        return delivery -> router.mayHandBack(delivery, waits) && tryHandBack(delivery, fixed);
     }
 
     private boolean tryHandBack(RequestDelivery delivery, Set<NodeId> members) {

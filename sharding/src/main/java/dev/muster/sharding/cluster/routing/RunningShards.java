@@ -4,6 +4,7 @@ import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.core.shard.ShardHost;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -73,6 +74,6 @@ final class RunningShards {
 
     @GuardedBy("this")
     private Set<ShardHost> hostsOf(String typeName) {
-        return byType.computeIfAbsent(typeName, first -> new HashSet<>());
+        return byType.computeIfAbsent(typeName, first -> new LinkedHashSet<>());
     }
 }

@@ -2,13 +2,13 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +39,6 @@ final class SenderHandOff {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
     private final ShardingNode node;
-    private final NodeThreads threads;
     private final AtomicInteger unfinishedCount = new AtomicInteger();
 
     /** The markers whose echo is awaited, by the number that each has in place of an ownership epoch. */
@@ -65,7 +64,6 @@ final class SenderHandOff {
 
     SenderHandOff(ShardingNode node) {
         this.node = node;
-        this.threads = NodeThreads.of(node.system());
     }
 
     /**
@@ -75,9 +73,7 @@ final class SenderHandOff {
      */
     CompletableFuture<?> onEntitiesStopped(ShardRouter source, long epoch) {
         List<ShardRouter> recipients = source.takeRecipients();
-        if (recipients.isEmpty()
-                || !node.lease().isValid()
-                || !node.gracefulLeave().hasNextOwner(source.typeName())) {
+        if (recipients.isEmpty() || !node.hasLease() || !node.gracefulLeave().hasNextOwner(source.typeName())) {
             return CompletableFuture.allOf();
         }
         Set<NodeId> nextOwners = node.gracefulLeave().membersThatTakeWork();
@@ -93,7 +89,7 @@ final class SenderHandOff {
         announce(departure, recipients, false);
         List<CompletableFuture<?>> confirmations = new ArrayList<>();
         nextOwners.forEach(member -> confirmations.add(sendMarker(member, 0, source)));
-        CompletableFuture<Boolean> delivered = threads.completeOnTimeout(new CompletableFuture<>(), false, MAX_WAIT);
+        CompletableFuture<Boolean> delivered = node.cluster().newTimeout(MAX_WAIT);
         CompletableFuture<?> unused = delivered.thenAccept(isInTime -> {
             if (!isInTime) {
                 LOG.warn(
@@ -130,7 +126,7 @@ final class SenderHandOff {
     }
 
     private boolean canDeliverTo(ShardRouter router) {
-        return node.lease().isValid() && node.gracefulLeave().canDeliverTo(router.region());
+        return node.hasLease() && node.gracefulLeave().canDeliverTo(router.region());
     }
 
     private boolean isDelivered(@Nullable NodeId owner) {
@@ -178,7 +174,7 @@ final class SenderHandOff {
     /** The result completes when the receiver has dispatched what precedes the marker, or after a timeout. */
     private CompletableFuture<?> sendMarker(NodeId receiver, int stream, ShardRouter router) {
         long number = node.nextEpoch();
-        CompletableFuture<Boolean> echo = threads.completeOnTimeout(new CompletableFuture<>(), false, MAX_WAIT);
+        CompletableFuture<Boolean> echo = node.cluster().newTimeout(MAX_WAIT);
         echoes.put(number, echo);
         node.streamsTo(receiver)
                 .send(
@@ -223,17 +219,16 @@ final class SenderHandOff {
             return;
         }
         recipients.forEach(router -> router.beginWait(wait));
-        CompletableFuture<Boolean> expiry = waits.computeIfAbsent(
-                wait, first -> threads.completeOnTimeout(new CompletableFuture<>(), false, MAX_WAIT));
+        CompletableFuture<Boolean> expiry =
+                waits.computeIfAbsent(wait, first -> node.cluster().newTimeout(MAX_WAIT));
         CompletableFuture<?> unused = expiry.thenRun(end).thenRun(() -> waits.remove(wait));
     }
 
     void onMemberRemoved(NodeId removed) {
-        waits.forEach((wait, expiry) -> {
-            if (wait.formerOwner().equals(removed)) {
-                expiry.complete(false);
-            }
-        });
+        waits.entrySet().stream()
+                .filter(wait -> wait.getKey().formerOwner().equals(removed))
+                .sorted(Comparator.comparingLong(wait -> wait.getKey().epoch()))
+                .forEach(wait -> wait.getValue().complete(false));
     }
 
     private static CompletableFuture<?> allOf(Collection<? extends CompletableFuture<?>> futures) {

@@ -16,11 +16,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.Props;
-import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberDowned;
 import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
 import org.apache.pekko.cluster.ClusterEvent.MemberRemoved;
@@ -62,27 +59,21 @@ final class ShardControlActor extends AbstractActorWithTimers {
         this.node = node;
     }
 
-    static ActorRef start(ExtendedActorSystem system, ShardingNode node) {
+    static ActorRef start(ShardingNode node) {
         Props props = Props.create(ShardControlActor.class, () -> new ShardControlActor(node))
                 .withDispatcher(StreamTransport.DISPATCHER);
-        return system.systemActorOf(props, NAME);
+        return node.transport().endpoint().startActor(props, NAME);
     }
 
     @Override
     public void preStart() {
-        Cluster.get(getContext().getSystem())
-                .subscribe(
-                        getSelf(),
-                        ClusterEvent.initialStateAsEvents(),
-                        MemberUp.class,
-                        MemberDowned.class,
-                        MemberRemoved.class);
+        node.cluster().subscribe(getSelf());
         getTimers().startTimerWithFixedDelay(Timer.TICK, Timer.TICK, TICK_INTERVAL);
     }
 
     @Override
     public void postStop() {
-        Cluster.get(getContext().getSystem()).unsubscribe(getSelf());
+        node.cluster().unsubscribe(getSelf());
     }
 
     @Override
@@ -121,7 +112,7 @@ final class ShardControlActor extends AbstractActorWithTimers {
                 .match(
                         GracePeriodElapsed.class,
                         elapsed -> elapsed.router().onGracePeriodElapsed(elapsed.gracePeriodId()))
-                .matchEquals(Timer.TICK, tick -> node.tick(System.nanoTime()))
+                .matchEquals(Timer.TICK, tick -> node.tick(node.nanoTime()))
                 .match(
                         MemberUp.class,
                         up -> node.greet(ShardingNode.idOf(up.member().uniqueAddress())))
@@ -143,7 +134,7 @@ final class ShardControlActor extends AbstractActorWithTimers {
         node.memberOf(getSender()).ifPresent(node::onShardingMember);
         EntityRegion region = node.gateway(query.type());
         if (region != null && region.isHosting()) {
-            getSender().tell(new LoadReported(query.type(), region.takeLoadReport(System.nanoTime())), getSelf());
+            getSender().tell(new LoadReported(query.type(), region.takeLoadReport(node.nanoTime())), getSelf());
         }
     }
 

@@ -122,7 +122,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.storageActors = new ShardStorageActors(
                 getContext(), getTimers(), region.protocol(), router.shard().number(), host);
 
-        this.stopper = new ShardStopper(DEADLINES, host, this, router, System::nanoTime);
+        this.stopper = new ShardStopper(DEADLINES, host, this, router, node::nanoTime);
         host.sendWakeupCommandsTo(storageActors::sendWakeupCommand);
         OverdueWork.of(getContext().getSystem()).publish(host);
     }
@@ -182,14 +182,14 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private void startHosting() {
         storageActors.start();
         ActorRef self = getSelf();
-        node.lease().granted().thenRun(() -> self.tell(LeaseGranted.INSTANCE, ActorRef.noSender()));
+        node.cluster().whenLeaseGranted().thenRun(() -> self.tell(LeaseGranted.INSTANCE, ActorRef.noSender()));
     }
 
     @Override
     public void postStop() {
         router.detachHost(host);
         router.onShardStopped();
-        host.stopAndAwait();
+        node.cluster().awaitEntities(host.stop());
         applyOutputs(ownership.onStopped());
         node.runningShards().remove(typeName, host);
     }
@@ -210,12 +210,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .match(
                         StreamFlushed.class,
                         streamFlushed -> applyOutputs(ownership.onFlushed(
-                                streamFlushed.from(),
-                                streamFlushed.stream(),
-                                streamFlushed.round(),
-                                System.nanoTime())))
+                                streamFlushed.from(), streamFlushed.stream(), streamFlushed.round(), node.nanoTime())))
                 .match(MemberRemoved.class, removed -> onMemberRemoved(removed.node()))
-                .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(System.nanoTime())))
+                .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(node.nanoTime())))
                 .matchEquals(Signal.REPEAT, repeat -> applyOutputs(ownership.requestDrains()))
                 .match(Start.class, start -> {})
                 .matchEquals(Signal.STOP, stop -> stopper.onStopRequested())
@@ -307,7 +304,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     private void onMemberRemoved(NodeId removed) {
-        applyOutputs(ownership.onMemberRemoved(removed, System.nanoTime()));
+        applyOutputs(ownership.onMemberRemoved(removed, node.nanoTime()));
         if (handBack != null) {
             handBack.onMemberRemoved(removed);
             stopper.onSendersChanged();
@@ -320,7 +317,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         router.setHandOffInProgress(true);
         host.setQuiescing(true);
         getTimers().startTimerWithFixedDelay(Signal.TICK, Signal.TICK, TICK);
-        applyOutputs(ownership.prepareHandOff(prepare.requester(), node.members(), System.nanoTime()));
+        applyOutputs(ownership.prepareHandOff(prepare.requester(), node.members(), node.nanoTime()));
     }
 
     @Override

@@ -27,11 +27,11 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -214,6 +214,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     List<ShardRouter> takeRecipients() {
         List<ShardRouter> taken = new ArrayList<>(recipients);
         recipients.clear();
+        taken.sort(Comparator.comparing(ShardRouter::typeName).thenComparing(ShardRouter::shard));
         return taken;
     }
 
@@ -223,10 +224,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
      */
     synchronized @Nullable NodeId locateSettledOwner() {
         if (target == holdTarget) {
-            applyOutputs(route.onMessageHeld(System.nanoTime()));
-            applyOutputs(route.tick(System.nanoTime()));
+            applyOutputs(route.onMessageHeld(nanoTime()));
+            applyOutputs(route.tick(nanoTime()));
         }
         return handOffStartNanos == NO_HAND_OFF ? owner() : null;
+    }
+
+    private long nanoTime() {
+        return region.node().nanoTime();
     }
 
     EntityRegion region() {
@@ -325,7 +330,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     private synchronized void closeLocalRoute() {
         ShardHost current = host;
         if (target == localTarget && current != null) {
-            applyOutputs(route.onShardReleased(region.node().self(), current.epoch(), System.nanoTime()));
+            applyOutputs(route.onShardReleased(region.node().self(), current.epoch(), nanoTime()));
         }
     }
 
@@ -364,7 +369,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     synchronized void takeBack(NodeId formerOwner, long epoch, RequestDelivery delivery) {
         leave.onRequestTakenBack(delivery);
         if (target instanceof RemoteTarget remote && remote.owner().equals(formerOwner) && remote.epoch() == epoch) {
-            applyOutputs(route.onShardReleased(formerOwner, epoch, System.nanoTime())); // Its drain request was lost.
+            applyOutputs(route.onShardReleased(formerOwner, epoch, nanoTime())); // Its drain request was lost.
         }
         if (target != holdTarget) {
             region.asks().idempotentCalls().renewing(target::deliverHeld).accept(delivery);
@@ -377,10 +382,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     @GuardedBy("this")
     private void onHeld(boolean isFirst) {
         if (isFirst) {
-            heldSinceNanos = System.nanoTime();
+            heldSinceNanos = nanoTime();
         }
         region.onMessageHeld();
-        applyOutputs(route.onMessageHeld(System.nanoTime()));
+        applyOutputs(route.onMessageHeld(nanoTime()));
     }
 
     /** Holds a request that had not been sent when its node was removed, unless later ones have gone elsewhere. */
@@ -393,7 +398,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         }
         String text = delivery.label() + " was on " + removed.address()
                 + ", which left the cluster before this request was sent; nothing was done";
-        EntityThreads.of(region.node().system()).executor().execute(() -> refuse(delivery, text));
+        region.asks().threads().executor().execute(() -> refuse(delivery, text));
     }
 
     private void refuse(RequestDelivery delivery, String text) {
@@ -446,11 +451,11 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
 
     /** Called when all senders that used the route before it closed have left the gate. */
     void onGracePeriodElapsed(long gracePeriodId) {
-        updateRoute(() -> route.onGracePeriodElapsed(gracePeriodId, System.nanoTime()));
+        updateRoute(() -> route.onGracePeriodElapsed(gracePeriodId, nanoTime()));
     }
 
     void onShardReleased(ShardReleased released) {
-        updateRoute(() -> route.onShardReleased(released.owner(), released.epoch(), System.nanoTime()));
+        updateRoute(() -> route.onShardReleased(released.owner(), released.epoch(), nanoTime()));
     }
 
     /** Passes a node's flush marker to the owner actor, if it belongs to the current ownership epoch. */
@@ -468,7 +473,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     }
 
     void onMemberRemoved(NodeId node) {
-        updateRoute(() -> route.onMemberRemoved(node, System.nanoTime()));
+        updateRoute(() -> route.onMemberRemoved(node, nanoTime()));
         ShardHost current = servingOrStoppingHost();
         if (current != null) {
             current.ownerActor().tell(new ShardOwnerActor.MemberRemoved(node), ActorRef.noSender());
@@ -489,8 +494,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     /** Called when the shard starts on this node. */
     synchronized void attachHost(ShardHost started) {
         host = started;
-        if (deferredPrepare != null
-                && System.nanoTime() - deferredSinceNanos < HandOffCoordinator.ROUND_TIMEOUT.toNanos()) {
+        if (deferredPrepare != null && nanoTime() - deferredSinceNanos < HandOffCoordinator.ROUND_TIMEOUT.toNanos()) {
             started.ownerActor().tell(deferredPrepare, ActorRef.noSender());
         }
         deferredPrepare = null;
@@ -503,7 +507,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
             current.ownerActor().tell(prepare, ActorRef.noSender());
         } else {
             deferredPrepare = prepare;
-            deferredSinceNanos = System.nanoTime();
+            deferredSinceNanos = nanoTime();
             region.pekkoRegion().tell(new ShardOwnerActor.Start(shard.number()), ActorRef.noSender());
         }
     }
@@ -516,7 +520,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
                 host = null;
                 unflushedSenders = List.of();
             }
-            return route.onShardReleased(region.node().self(), stopping.epoch(), System.nanoTime());
+            return route.onShardReleased(region.node().self(), stopping.epoch(), nanoTime());
         });
     }
 
@@ -551,8 +555,8 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         local.deliverToSiblings(heldMessages.take(pairs));
     }
 
-    synchronized boolean followsHandedBack(RequestDelivery fromSibling) {
-        return heldMessages.hasHandedBack(SiblingWaits.Pair.of(fromSibling));
+    synchronized boolean mayHandBack(RequestDelivery queued, SiblingWaits waits) {
+        return heldMessages.mayHandBack(queued, waits);
     }
 
     @GuardedBy("this")
@@ -606,7 +610,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
             return region.describeNoHost();
         }
         synchronized (this) {
-            long millis = Duration.ofNanos(System.nanoTime() - heldSinceNanos).toMillis();
+            long millis = Duration.ofNanos(nanoTime() - heldSinceNanos).toMillis();
             return heldMessages.isEmpty()
                     ? ""
                     : heldMessages.size() + " requests have waited for it for up to " + millis + " ms";
@@ -627,7 +631,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
                 current == null ? 0 : current.activations().size(),
                 messagesPerSecond,
                 waiting,
-                handOffStartNanos == NO_HAND_OFF ? null : Duration.ofNanos(System.nanoTime() - handOffStartNanos),
+                handOffStartNanos == NO_HAND_OFF ? null : Duration.ofNanos(nanoTime() - handOffStartNanos),
                 unflushedSenders);
     }
 
@@ -636,7 +640,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         if (!isInProgress) {
             recordHandOffResult(EntityStep.Result.TIMEOUT);
         } else if (handOffStartNanos == NO_HAND_OFF) {
-            handOffStartNanos = System.nanoTime();
+            handOffStartNanos = nanoTime();
         }
     }
 
@@ -649,7 +653,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
 
     private void recordHandOffResult(EntityStep.Result result) {
         if (handOffStartNanos != NO_HAND_OFF) {
-            region.observer().recordHandOff(result, System.nanoTime() - handOffStartNanos);
+            region.observer().recordHandOff(result, nanoTime() - handOffStartNanos);
             handOffStartNanos = NO_HAND_OFF;
         }
     }

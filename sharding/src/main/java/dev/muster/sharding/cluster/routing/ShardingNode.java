@@ -2,7 +2,6 @@ package dev.muster.sharding.cluster.routing;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.ShardingSettings;
@@ -28,6 +27,7 @@ import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EndedAttempt;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +39,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorRef;
@@ -47,7 +46,6 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
-import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
@@ -70,9 +68,9 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     private static final String RETIRED_TYPES_KEY = "muster.retired-types";
 
     private final ExtendedActorSystem system;
-    private final Cluster cluster;
+    private final ClusterAccess cluster;
     private final NodeId self;
-    private final NodeLease lease;
+    private final Platform platform;
     private final CompletableFuture<Void> firstLease;
     private final ShardingStats counters;
     private final StreamTransport transport;
@@ -97,31 +95,33 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     private final GracefulLeave gracefulLeave;
     private final RunningShards runningShards = new RunningShards();
 
-    private ShardingNode(ExtendedActorSystem system) {
+    ShardingNode(ExtendedActorSystem system, ClusterAccess cluster, StreamTransport transport, AskRegistry asks) {
         this.system = system;
-        this.cluster = Cluster.get(system);
+        this.cluster = cluster;
         Config config = system.settings().config();
         this.unfencedTypes = readUnfencedTypes(config);
         this.keepsRollback = config.hasPath(KEEP_ROLLBACK_KEY) && config.getBoolean(KEEP_ROLLBACK_KEY);
         this.retiredTypes =
                 config.hasPath(RETIRED_TYPES_KEY) ? Set.copyOf(config.getStringList(RETIRED_TYPES_KEY)) : Set.of();
         this.observers = Observers.of(system);
-        this.self = idOf(cluster.selfUniqueAddress());
-        this.lease = NodeLease.of(Adapter.toTyped(system));
-        this.firstLease = lease.granted().toCompletableFuture();
+        this.self = transport.self();
+        this.platform = Platform.of(system);
+        this.firstLease = cluster.whenLeaseGranted().toCompletableFuture();
         this.counters = ShardingStats.of(system);
-        this.transport = StreamTransport.of(system);
-        this.asks = AskRegistry.of(system);
+        this.transport = transport;
+        this.asks = asks;
         this.balancing = new ShardBalancing(config, this::requestLoadReport, this::couldUseGroupCommit);
         this.gracefulLeave = new GracefulLeave(this);
         this.senderHandOff = new SenderHandOff(this);
-        this.controlActor = ShardControlActor.start(system, this);
+        this.controlActor = ShardControlActor.start(this);
         transport.start(this);
     }
 
     /** Starts the node-wide sharding infrastructure. Call it once per actor system, before hosting any entity type. */
     public static ShardingNode start(ActorSystem system) {
-        ShardingNode node = new ShardingNode((ExtendedActorSystem) system);
+        ExtendedActorSystem extended = (ExtendedActorSystem) system;
+        ShardingNode node = new ShardingNode(
+                extended, new PekkoClusterAccess(extended), StreamTransport.of(system), AskRegistry.of(system));
         node.gracefulLeave.addShutdownTasks();
         ExitConvergenceWaiter.addShutdownTask(system);
         return node;
@@ -130,7 +130,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     public EntityRegion startHosting(EntityTypeContext typeContext, ShardingSettings settings) {
         EntityRegion region = new EntityRegion(this, typeContext, settings, true);
         regions.put(typeContext.typeName(), region);
-        region.start(settings);
+        cluster.startRegion(region, settings);
         members().forEach(this::greet);
         return region;
     }
@@ -140,7 +140,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
      * because the coordinator needs the hosts' settings; see {@link UnhostedTypesActor}.
      */
     public EntityRegion startCalling(EntityTypeContext typeContext, ShardingSettings settings) {
-        if (TypeRoles.hostsType(cluster.getSelfRoles(), typeContext.typeName())) {
+        if (TypeRoles.hostsType(cluster.selfRoles(), typeContext.typeName())) {
             throw new IllegalArgumentException(
                     typeContext.typeName()
                             + " cannot be call-only, because the cluster roles of this node advertise it as a host; register the type with Node.Builder.calls");
@@ -160,7 +160,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
 
     /** Returns the placement that this node advertises for an entity type. */
     public TypePlacement placementOf(String typeName) {
-        return PlacementRoles.placementOf(cluster.getSelfRoles(), typeName);
+        return PlacementRoles.placementOf(cluster.selfRoles(), typeName);
     }
 
     /**
@@ -168,7 +168,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
      * them, because a request would start a second instance of its entity.
      */
     boolean sharesShardsWith(NodeId member, String typeName) {
-        Set<String> roles = member.equals(self) ? cluster.getSelfRoles() : rolesOf(member);
+        Set<String> roles = member.equals(self) ? cluster.selfRoles() : rolesOf(member);
         String own = placementOf(typeName).separator();
         String other = PlacementRoles.placementOf(roles, typeName).separator();
         if (!own.equals(other) && !roles.isEmpty() && typesWithOtherKey.add(typeName)) {
@@ -186,9 +186,21 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         return self;
     }
 
-    /** Returns the node lease, which determines whether this node may act for entities. */
-    NodeLease lease() {
-        return lease;
+    /** Returns whether this node may act for entities at this moment. */
+    boolean hasLease() {
+        return cluster.hasLease();
+    }
+
+    ClusterAccess cluster() {
+        return cluster;
+    }
+
+    StreamTransport transport() {
+        return transport;
+    }
+
+    long nanoTime() {
+        return platform.nanoTime();
     }
 
     ExtendedActorSystem system() {
@@ -272,7 +284,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         List<NodeId> hosts = leave.successors(typeName, otherAvailableHosts(typeName));
         return hosts.isEmpty()
                 ? Adapter.toClassic(Adapter.toTyped(system).ignoreRef())
-                : controlActorOf(hosts.get(ThreadLocalRandom.current().nextInt(hosts.size())));
+                : controlActorOf(hosts.get(platform.random().nextInt(hosts.size())));
     }
 
     /** Returns the other members that host an entity type and are up and reachable. */
@@ -282,7 +294,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         List<NodeId> hosts = new ArrayList<>();
         for (Member member : state.getMembers()) {
             if (member.status().equals(MemberStatus.up())
-                    && !member.equals(cluster.selfMember())
+                    && !idOf(member.uniqueAddress()).equals(self)
                     && !unreachable.contains(member)
                     && TypeRoles.hostsType(member.getRoles(), typeName)) {
                 hosts.add(idOf(member.uniqueAddress()));
@@ -320,11 +332,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
 
     /** Returns the {@link ShardControlActor} of a node. */
     ActorRef controlActorOf(NodeId node) {
-        return node.equals(self)
-                ? controlActor
-                : system.provider()
-                        .resolveActorRef("pekko://" + system.name() + "@" + node.address() + "/system/"
-                                + ShardControlActor.NAME);
+        return node.equals(self) ? controlActor : transport.endpoint().actorOn(node, ShardControlActor.NAME);
     }
 
     /** Returns the region of an entity type, or null if this node neither hosts nor calls the type. */
@@ -519,9 +527,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
 
     @Override
     public boolean hasLostLease() {
-        return firstLease.isDone()
-                && !lease.isValid()
-                && regions.values().stream().anyMatch(EntityRegion::isHosting);
+        return firstLease.isDone() && !hasLease() && regions.values().stream().anyMatch(EntityRegion::isHosting);
     }
 
     @Override

@@ -2,7 +2,6 @@ package dev.muster.sharding.cluster.transport;
 
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Props;
 
 /**
@@ -16,10 +15,10 @@ public final class CreditActor extends AbstractActor {
         this.transport = transport;
     }
 
-    static ActorRef start(ExtendedActorSystem system, StreamTransport transport) {
+    static ActorRef start(StreamTransport transport) {
         Props props = Props.create(CreditActor.class, () -> new CreditActor(transport))
                 .withDispatcher(StreamTransport.DISPATCHER);
-        return system.systemActorOf(props, "muster-credit");
+        return transport.endpoint().startActor(props, "muster-credit");
     }
 
     @Override

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.Props;
 import org.jspecify.annotations.Nullable;
@@ -89,10 +88,10 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
         this.binding = binding;
     }
 
-    static ActorRef start(ExtendedActorSystem system, StreamTransport transport, Binding binding) {
+    static ActorRef start(StreamTransport transport, Binding binding) {
         Props props = Props.create(InboundStreamActor.class, () -> new InboundStreamActor(transport, binding))
                 .withDispatcher(StreamTransport.DISPATCHER);
-        return system.systemActorOf(props, nameOf(binding.stream()));
+        return transport.endpoint().startActor(props, nameOf(binding.stream()));
     }
 
     /** The name is part of the actor path that other nodes send to, so it must not change. */

@@ -73,7 +73,7 @@ public final class OutboundStream implements Runnable {
     private final Queue<StreamItem> queue = new ConcurrentLinkedQueue<>();
     private final UnsentItems unsent;
     private final UndeliveredWork work = new UndeliveredWork();
-    private final AtomicLong nextDropWarningNanos = new AtomicLong(System.nanoTime());
+    private final AtomicLong nextDropWarningNanos;
 
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private volatile boolean isClosed;
@@ -114,7 +114,7 @@ public final class OutboundStream implements Runnable {
     /** The position that must be acknowledged before throttled lanes send more. Confined to the send task. */
     private @Nullable StreamPosition roundEnd;
     /** Confined to the send task. */
-    private long lastThrottleProbeNanos = System.nanoTime();
+    private long lastThrottleProbeNanos;
     /** Completes when the unsent requests have been returned, and the asks that were sent have been failed. */
     private final CompletableFuture<Void> removalReported = new CompletableFuture<>();
 
@@ -135,6 +135,8 @@ public final class OutboundStream implements Runnable {
         this.isNodeSilent = isNodeSilent;
         this.transport = transport;
         this.destination = destination;
+        this.nextDropWarningNanos = new AtomicLong(transport.nanoTime());
+        this.lastThrottleProbeNanos = transport.nanoTime();
         this.inboundStream = transport.inboundStreamOf(destination.node(), destination.stream());
         this.receiver = new RemoteReceiver(transport, destination.node());
         this.unsent = new UnsentItems(transport.budget());
@@ -143,6 +145,10 @@ public final class OutboundStream implements Runnable {
 
     int number() {
         return destination.stream();
+    }
+
+    long nanoTime() {
+        return transport.nanoTime();
     }
 
     RemoteReceiver receiver() {
@@ -219,7 +225,7 @@ public final class OutboundStream implements Runnable {
             return;
         }
         dropped.increment();
-        long nowNanos = System.nanoTime();
+        long nowNanos = nanoTime();
         long dueNanos = nextDropWarningNanos.get();
         if (nowNanos - dueNanos >= 0
                 && nextDropWarningNanos.compareAndSet(dueNanos, nowNanos + DROP_WARNING_INTERVAL.toNanos())) {
@@ -396,7 +402,7 @@ public final class OutboundStream implements Runnable {
      * periodically, in case the one that ended a pause was lost.
      */
     private void advanceThrottledLanes(StreamPosition lastAcknowledged) {
-        long nowNanos = System.nanoTime();
+        long nowNanos = nanoTime();
         boolean needsCredit = nowNanos - lastThrottleProbeNanos >= THROTTLE_PROBE_INTERVAL.toNanos();
         if (!sequencer.isRoundComplete()) {
             roundEnd = null;

@@ -17,7 +17,7 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
     private final OutboundStream replyStream;
     private final long correlationId;
     private final Timeouts timeouts;
-    private final long arrivedNanos = System.nanoTime();
+    private final long arrivedNanos;
     private final TypeProtocol protocol;
     private final ProtocolRegistry protocols;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
@@ -37,6 +37,7 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
             TypeProtocol protocol,
             ProtocolRegistry protocols) {
         this.timeouts = timeouts;
+        this.arrivedNanos = replyStream.nanoTime();
         this.replyStream = replyStream;
         this.correlationId = correlationId;
         this.protocol = protocol;
@@ -66,7 +67,7 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
     }
 
     private long remainderOf(long timeoutMillis) {
-        long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - arrivedNanos);
+        long waitedMillis = TimeUnit.NANOSECONDS.toMillis(replyStream.nanoTime() - arrivedNanos);
         return timeoutMillis < 0 ? timeoutMillis : Math.max(0, timeoutMillis - waitedMillis);
     }
 

@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.foundation.threads.OnDemandTimer;
+import dev.muster.sharding.foundation.threads.Platform;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,12 +18,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.ActorRef;
-import org.apache.pekko.actor.ActorSystem;
-import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
-import org.apache.pekko.remote.AddressUidExtension;
 import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
@@ -42,7 +40,8 @@ public final class StreamTransport implements Extension {
 
     private static final PerSystemExtensionId<StreamTransport> ID = new PerSystemExtensionId<>(StreamTransport::new);
 
-    private final ExtendedActorSystem system;
+    private final NodeEndpoint endpoint;
+    private final Platform platform;
     private final NodeId self;
     private final ShardingStats counters;
     private final MemoryBudget budget;
@@ -63,18 +62,30 @@ public final class StreamTransport implements Extension {
     private volatile List<ActorRef> inboundStreams = List.of();
 
     private StreamTransport(ExtendedActorSystem system) {
-        this.system = system;
-        Address address = system.provider().getDefaultAddress();
-        this.self = new NodeId(
-                address.getHost().orElseThrow(),
-                address.getPort().orElseThrow(),
-                AddressUidExtension.get((ActorSystem) system).longAddressUid());
+        this(
+                system,
+                new NodeEndpoint.Remoting(system),
+                MemoryBudget.of(system),
+                ProtocolRegistry.of(system),
+                EntityThreads.of(system).executor());
+    }
+
+    /** Creates a transport that is not the extension of its actor system, which simulated nodes share. */
+    public StreamTransport(
+            ExtendedActorSystem system,
+            NodeEndpoint endpoint,
+            MemoryBudget budget,
+            ProtocolRegistry protocols,
+            Executor replyExecutor) {
+        this.endpoint = endpoint;
+        this.platform = Platform.of(system);
+        this.self = endpoint.self();
         this.counters = ShardingStats.of(system);
-        this.budget = MemoryBudget.of(system);
-        this.protocols = ProtocolRegistry.of(system);
+        this.budget = budget;
+        this.protocols = protocols;
         this.executor = system.dispatchers().lookup(DISPATCHER);
-        this.replyExecutor = EntityThreads.of(system).executor();
-        this.creditActor = CreditActor.start(system, this);
+        this.replyExecutor = replyExecutor;
+        this.creditActor = CreditActor.start(this);
         this.tickTimer = new OnDemandTimer(
                 OnDemandTimer.delayed(system.scheduler(), SilenceDetector.TICK, executor),
                 () -> streams.values().forEach(OutboundStreams::tick),
@@ -90,8 +101,8 @@ public final class StreamTransport implements Extension {
     public void start(TransportHandler transportHandler) {
         handler = transportHandler;
         inboundStreams = IntStream.range(0, OutboundStreams.PER_NODE)
-                .mapToObj(stream -> InboundStreamActor.start(
-                        system, this, new InboundStreamActor.Binding(stream, transportHandler)))
+                .mapToObj(stream ->
+                        InboundStreamActor.start(this, new InboundStreamActor.Binding(stream, transportHandler)))
                 .toList();
     }
 
@@ -152,9 +163,15 @@ public final class StreamTransport implements Extension {
     }
 
     ActorRef inboundStreamOf(NodeId node, int stream) {
-        Address selfAddress = system.provider().getDefaultAddress();
-        Address address = Address.apply(selfAddress.protocol(), selfAddress.system(), node.host(), node.port());
-        return system.provider().resolveActorRef(address + "/system/" + InboundStreamActor.nameOf(stream));
+        return endpoint.actorOn(node, InboundStreamActor.nameOf(stream));
+    }
+
+    public NodeEndpoint endpoint() {
+        return endpoint;
+    }
+
+    long nanoTime() {
+        return platform.nanoTime();
     }
 
     ActorRef creditActor() {

@@ -30,7 +30,6 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
@@ -98,7 +97,7 @@ public final class ShardHost {
         shard.sendWakeupCommandsTo(receiver);
     }
 
-    /** Sets the action that {@link #stopAndAwait} runs first. */
+    /** Sets the action that {@link #stop} runs first. */
     void whenStopped(Runnable action) {
         onStopped = action;
     }
@@ -240,7 +239,8 @@ public final class ShardHost {
      * the owner actor may call this.
      */
     public void deliverToSiblings(List<RequestDelivery> deliveries) {
-        Set<Activation> recipients = deliveries.stream().map(this::deliver).collect(Collectors.toSet());
+        List<Activation> recipients =
+                deliveries.stream().map(this::deliver).distinct().toList();
         if (shard.isStopping()) {
             recipients.forEach(activation -> activation.tell(Control.PASSIVATE));
         }
@@ -364,17 +364,16 @@ public final class ShardHost {
     }
 
     /**
-     * Marks the shard as stopped and blocks until all its entities have stopped. Normally none are left, but if Pekko's
-     * hand-off did not wait for them, they are terminated now. A running handler cannot be terminated, so the calling
-     * thread waits for it: the shard must not start on another node while an entity is still active here.
+     * Marks the shard as stopped. Normally no entities are left, but if Pekko's hand-off did not wait for them, they are
+     * terminated now. A running handler cannot be terminated, so the shard must not start on another node before the
+     * result has completed.
      */
-    public void stopAndAwait() {
+    public CompletableFuture<Void> stop() {
         shard.markStopped();
         onStopped.run();
         activations.values().forEach(activation -> activation.tell(Control.TERMINATE));
         completeStopIfEmpty();
-        allEntitiesStopped.join();
-        deliveryProgress.clear();
+        return allEntitiesStopped.thenRun(deliveryProgress::clear);
     }
 
     public Collection<Activation> activations() {
@@ -408,7 +407,7 @@ public final class ShardHost {
     }
 
     /**
-     * {@link #stopAndAwait} sets the flag before it checks the map, and an activation is removed from the map before it
+     * {@link #stop} sets the flag before it checks the map, and an activation is removed from the map before it
      * checks the flag, so at least one of them sees both conditions.
      */
     private void completeStopIfEmpty() {
