@@ -110,7 +110,8 @@ final class SimulatedNetwork {
         Message message = new Message(
                 origin,
                 origin.node().currentParticipant(),
-                sent.withPurpose(delivery.purpose()),
+                sent.withPurpose(delivery.purpose())
+                        .withSender(origin.node().index() == position ? delivery.sender() : null),
                 owner,
                 replyTo.correlationId(),
                 cluster.scheduler().nanoTime() + TimeUnit.MILLISECONDS.toNanos(replyTo.remainingMillis()));

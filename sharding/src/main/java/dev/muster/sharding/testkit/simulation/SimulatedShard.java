@@ -1,23 +1,29 @@
 package dev.muster.sharding.testkit.simulation;
 
 import dev.muster.sharding.Remember;
+import dev.muster.sharding.cluster.handoff.HeldMessages;
+import dev.muster.sharding.cluster.handoff.ShardStopper;
 import dev.muster.sharding.cluster.routing.ShardStorageActors;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
+import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.core.watch.Watchers;
 import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.IdempotentCalls;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Cancellable;
@@ -26,8 +32,9 @@ import org.apache.pekko.actor.SupervisorStrategy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entities of one type on one simulated node. Each type has one shard per node, which starts on first use. Not
- * thread safe.
+ * The entities of one type on one simulated node. Each type has one shard per node, which starts on first use. A
+ * hand-off stops it with the production {@link ShardStopper} and starts it again in place, which is what a move looks
+ * like to its entities. Meanwhile the shard holds the requests on behalf of all senders. Not thread safe.
  */
 public final class SimulatedShard {
     /** The shortest interval between two passivation sweeps, which is the interval on a real node. */
@@ -37,23 +44,30 @@ public final class SimulatedShard {
     private static final int SWEEPS_PER_IDLE_TIME = 16;
 
     private static final long NEVER = Long.MAX_VALUE;
+    private static final long UNLIMITED_BYTES = 1L << 50;
 
     private final SimulatedNode node;
     private final EntityTypeContext typeContext;
     private final LocalEntities entities;
-    /** The requests that wait for the shard to start, or for a hand-off to end. */
-    private final Queue<RequestDelivery> held = new ArrayDeque<>();
+    /** The requests that wait for the shard to start. The senders' limits and renewed attempts are not simulated. */
+    private final HeldMessages held = new HeldMessages(
+            new MemoryBudget(UNLIMITED_BYTES), new IdempotentCalls(), new HeldMessages.Counts(Integer.MAX_VALUE));
 
-    /** The requests that a hand-off has taken from the entities' queues. They are older than the held ones. */
-    private final Queue<RequestDelivery> handedBack = new ArrayDeque<>();
-
-    private @Nullable Cancellable handBackTimer;
     private @Nullable ActorRef ownerActor;
     private @Nullable ShardHost host;
     private boolean isHandingOff;
     private @Nullable Cancellable nextSweep;
     /** Whether all entities were watched, so that none could become idle, when the next sweep was scheduled. */
     private boolean isSweepHeartbeat;
+
+    private enum Signal {
+        STOP,
+        QUIESCED,
+        DETACHED,
+        DEADLINE,
+        SIBLING_ASK,
+        ANNOUNCED
+    }
 
     SimulatedShard(SimulatedNode node, EntityTypeContext typeContext) {
         this.node = node;
@@ -94,33 +108,37 @@ public final class SimulatedShard {
 
     public void deliver(RequestDelivery delivery) {
         if (host == null || isHandingOff) {
-            held.add(delivery);
+            if (!held.offer(delivery, true, false)) {
+                throw new AssertionError("no room to hold a request to " + delivery.label());
+            }
+            if (isHandingOff && HeldMessages.isSiblingAsk(delivery)) {
+                signal(Signal.SIBLING_ASK);
+            }
         } else {
             host.deliverFromRemote(delivery);
         }
     }
 
-    /** Passivates all entities and then restarts the shard, which is what a move looks like to them. */
     void handOff() {
         if (host != null && !isHandingOff) {
             isHandingOff = true;
-            ShardHost stopping = host;
-            stopping.passivateAll(() -> {});
-            // Few simulated queues outlast the grace period, so about every other hand-off has none.
-            boolean hasGracePeriod = Long.bitCount(node.scheduler().nanoTime()) % 2 == 0;
-            handBackTimer = node.scheduler()
-                    .runAfter(
-                            hasGracePeriod ? HandOffDeadlines.DEFAULT.queues().toNanos() : 0,
-                            () -> stopping.handBackQueues(this::takeBack));
+            signal(Signal.STOP);
+        }
+    }
+
+    private void signal(Signal signal) {
+        if (ownerActor != null) {
+            ownerActor.tell(signal, ActorRef.noSender());
         }
     }
 
     private boolean takeBack(RequestDelivery delivery) {
-        if (delivery.replyTo().isFinished()) { // The senders here do not hold their requests, or renew their attempts.
+        if (delivery.replyTo().isFinished()) { // No sender would renew this attempt.
             return false;
         }
         ShardingStats.of(node.system()).handedBackRequests.increment();
-        return handedBack.add(delivery);
+        held.addHandedBack(delivery);
+        return true;
     }
 
     boolean isHandingOff() {
@@ -188,11 +206,43 @@ public final class SimulatedShard {
         return node.cluster().application().isPassivationExact();
     }
 
-    /** Takes the place of the production owner actor, without its part in locating and moving the shard. */
-    private final class OwnerActor extends AbstractActorWithTimers {
+    /** The requests that this node's entities have sent to the shard. */
+    private final class LocalSenders implements ShardStopper.Siblings {
+        @Override
+        public List<RequestDelivery> pendingSiblingAsks() {
+            return node.asks().pendingRequestsOfEntities().stream()
+                    .filter(ask -> ask.entityType().equals(typeContext.typeName())
+                            && node.cluster().nodeIndexOf(new EntityName(ask.entityType(), ask.entityId()))
+                                    == node.index())
+                    .toList();
+        }
+
+        @Override
+        public Set<SiblingWaits.Pair> askingSiblings() {
+            return held.askingSiblings();
+        }
+
+        @Override
+        public @Nullable Activation findInOtherShard(EntityName entity) {
+            return entity.type().equals(typeContext.typeName())
+                    ? null
+                    : node.findActivation(entity.type(), entity.id()).orElse(null);
+        }
+
+        @Override
+        public void deliverToSiblings(ShardHost local, Set<SiblingWaits.Pair> pairs) {
+            local.deliverToSiblings(held.take(pairs));
+        }
+    }
+
+    /** Takes the place of the production owner actor. It has no senders to wait for, because the shard holds for them. */
+    private final class OwnerActor extends AbstractActorWithTimers implements ShardStopper.Owner {
         private final ShardHost ownHost = new ShardHost(entities, 1, getSelf());
         private final ShardStorageActors storageActors =
                 new ShardStorageActors(getContext(), getTimers(), typeContext.protocol(), node.index(), ownHost);
+        private final ShardStopper stopper =
+                new ShardStopper(HandOffDeadlines.DEFAULT, ownHost, this, new LocalSenders(), this::stopperNanos);
+        private long skippedNanos;
 
         @Override
         public void preStart() {
@@ -201,19 +251,16 @@ public final class SimulatedShard {
                 storageActors.start();
                 host = ownHost;
                 isHandingOff = false;
-                for (Queue<RequestDelivery> waiting : List.of(handedBack, held)) {
-                    for (RequestDelivery next = waiting.poll(); next != null; next = waiting.poll()) {
-                        ownHost.deliver(next);
+                held.drainTo(delivery -> {
+                    if (delivery.tryEndWaiting()) {
+                        ownHost.deliver(delivery);
                     }
-                }
+                });
             }
         }
 
         @Override
         public void postStop() {
-            if (handBackTimer != null) {
-                handBackTimer.cancel();
-            }
             if (node.isRunning()) {
                 start();
             }
@@ -227,11 +274,75 @@ public final class SimulatedShard {
         @Override
         public Receive createReceive() {
             return receiveBuilder()
-                    .match(
-                            ShardHost.AllPassivated.class,
-                            passivated -> getContext().stop(getSelf()))
+                    .match(ShardHost.AllPassivated.class, passivated -> stopper.onAllPassivated())
+                    .match(Signal.class, this::onSignal)
                     .matchAny(storageActors::tryHandle)
                     .build();
+        }
+
+        private void onSignal(Signal signal) {
+            switch (signal) {
+                case STOP -> stopper.onStopRequested();
+                case QUIESCED -> stopper.onQuiesced();
+                case DETACHED -> passivate();
+                case DEADLINE -> stopper.tick();
+                case SIBLING_ASK -> stopper.serveSiblings();
+                case ANNOUNCED -> stopper.onNextOwnersWaiting();
+            }
+        }
+
+        /** Few simulated queues outlast the time that they get, so about every other hand-off skips it. */
+        private void passivate() {
+            stopper.onDetached();
+            if (Long.bitCount(node.scheduler().nanoTime()) % 2 != 0) {
+                skippedNanos = HandOffDeadlines.DEFAULT.queues().toNanos();
+                scheduleTick(Duration.ZERO);
+            }
+        }
+
+        private long stopperNanos() {
+            return node.scheduler().nanoTime() + skippedNanos;
+        }
+
+        @Override
+        public void quiesce() {
+            ownHost.setQuiescing(true);
+            signal(Signal.QUIESCED);
+        }
+
+        @Override
+        public void detach() {
+            signal(Signal.DETACHED);
+        }
+
+        @Override
+        public Predicate<RequestDelivery> handBackExcept(SiblingWaits waits) {
+            return delivery -> held.mayHandBack(delivery, waits) && takeBack(delivery);
+        }
+
+        @Override
+        public void announceDeparture() {
+            signal(Signal.ANNOUNCED);
+        }
+
+        @Override
+        public boolean haveSendersConfirmed() {
+            return true;
+        }
+
+        @Override
+        public void scheduleTick(Duration delay) {
+            getTimers().startSingleTimer(Signal.DEADLINE, Signal.DEADLINE, delay);
+        }
+
+        @Override
+        public void scheduleSiblingPoll() {
+            getTimers().startSingleTimer(Signal.SIBLING_ASK, Signal.SIBLING_ASK, ShardStopper.SIBLING_POLL_INTERVAL);
+        }
+
+        @Override
+        public void releaseShard() {
+            getContext().stop(getSelf());
         }
 
         private void sendWakeupCommand(Object command) {
