@@ -1,5 +1,6 @@
 package dev.muster.sharding.explore;
 
+import dev.muster.sharding.cluster.handoff.ShardStop;
 import dev.muster.sharding.explore.Item.Kind;
 
 /**
@@ -27,7 +28,12 @@ final class Activations {
     void run(ModelMailbox activation) {
         Item item = activation.mailbox.remove(0);
         activation.hasRun = true;
-        new LifecycleOutputs(world, activation, item).receive();
+        ModelNode host = world.hosts.get(activation.node);
+        if (item.kind() == Kind.MESSAGE && host.stopPhase() == ShardStop.Phase.HANDING_BACK) {
+            new OwnershipModel(world).handBack(host, item);
+        } else {
+            new LifecycleOutputs(world, activation, item).receive();
+        }
     }
 
     /** Closes an activation whose mailbox is empty and whose entity is not in memory. */
@@ -47,7 +53,6 @@ final class Activations {
 
     /** Passivates all entities of a node once no sender can still reach them. */
     void leave(ModelNode host) {
-        host.leaving = true;
         for (int run : host.activations) {
             if (run != ModelThread.NO_ACTIVATION) {
                 world.activation(run).mailbox.add(Item.of(Kind.LEAVE, 0, 0));

@@ -1,5 +1,6 @@
 package dev.muster.sharding.explore;
 
+import dev.muster.sharding.cluster.handoff.ShardStop;
 import dev.muster.sharding.explore.ModelThread.Phase;
 import dev.muster.sharding.explore.Step.Kind;
 import java.util.ArrayList;
@@ -71,13 +72,19 @@ final class EnabledSteps {
         add(!host.region.isEmpty() && host.home != ModelNode.UNKNOWN, Kind.REGION, host.index, 0);
         boolean needsTheLock = !host.shard.isEmpty() && host.shard.get(0).kind() == Item.Kind.HAND_OFF;
         add(!host.shard.isEmpty() && !(needsTheLock && host.draining != null), Kind.SHARD, host.index, 0);
-        add(host.leaving && isEmpty(host), Kind.STOPPED, host.index, 0);
+        add(host.isPassivating() && isEmpty(host), Kind.STOPPED, host.index, 0);
     }
 
     private boolean isEmpty(ModelNode host) {
         boolean isEmpty =
                 Arrays.stream(host.activations).allMatch(activation -> activation == ModelThread.NO_ACTIVATION);
         return isEmpty || world.fault == Fault.STOPS_WITH_ENTITIES_IN_MEMORY;
+    }
+
+    private boolean hasQueuedMessages(ModelNode host) {
+        return world.activations.values().stream()
+                .filter(activation -> activation.node == host.index)
+                .anyMatch(activation -> activation.mailbox.stream().anyMatch(item -> item.kind() == Item.Kind.MESSAGE));
     }
 
     private void addActivation(ModelMailbox activation) {
@@ -113,7 +120,14 @@ final class EnabledSteps {
         add(mayTakeLong && world.handOffs > 0 && world.surrenders < limits.surrenders(), Kind.SURRENDER, host.index, 0);
         boolean mayCrash = limits.change() == Scenario.Change.CRASHING && world.crashes == 0;
         add(host.index == 0 && mayCrash, Kind.CRASH, host.index, 0);
-        boolean waits = !host.held.isEmpty() && host.draining == null;
+        add(
+                world.scenario.handsBack()
+                        && host.stopPhase() == ShardStop.Phase.PASSIVATING
+                        && hasQueuedMessages(host),
+                Kind.HAND_BACK,
+                host.index,
+                0);
+        boolean waits = host.held.size() > 0 && host.draining == null;
         add(waits && (stuck || world.retries < limits.retries()), Kind.TICK, host.index, stuck ? 1 : 0);
     }
 }

@@ -37,8 +37,18 @@ class ExplorerTest {
     }
 
     @Test
-    void a_shard_is_handed_off_under_two_senders() {
-        isRight(Scenario.of(ONE_ON_EACH, 2).handingOff(1));
+    void a_shard_is_handed_off_under_two_senders_with_or_without_its_queues() {
+        isRight(Scenario.of(ONE_ON_EACH, 2).handingOff(1).handingBack());
+    }
+
+    @Test
+    void messages_are_handed_back_twice() {
+        isRight(Scenario.of(List.of(1), 3).handingOff(2).handingBack());
+    }
+
+    @Test
+    void the_owner_crashes_while_it_hands_back() {
+        isRight(Scenario.of(List.of(1), 2).handingOff(1).handingBack().crashing());
     }
 
     @Test
@@ -105,6 +115,8 @@ class ExplorerTest {
             case NO_IN_FLIGHT_COUNT, OPENS_ON_A_GUESS, STOPS_WITH_ENTITIES_IN_MEMORY ->
                 Scenario.of(ONE_ON_EACH, 2).handingOff(1);
             case KEEPS_ROUTES_TO_REMOVED_MEMBERS -> Scenario.of(ONE_ON_EACH, 2).crashing();
+            case HOLDS_RETURNED_MESSAGES_LAST, STOPS_WITHOUT_CONFIRMATIONS ->
+                Scenario.of(List.of(1), 2).handingOff(1).handingBack();
             case IGNORES_ROUNDS -> FLUSHED_LATE;
             case ANSWERS_WITHOUT_A_LEASE ->
                 Scenario.of(ONE_ON_EACH, 2).handingOff(1).changing(Change.JOINING);

@@ -23,5 +23,9 @@ enum Fault {
     /** A leaving node abandons a hand-off that takes too long. */
     FORGETS_THAT_IT_LEAVES,
     /** A leaving node stops a shard as soon as Pekko requests it, without waiting for the shard's senders. */
-    STOPS_BEFORE_IT_IS_AT_REST
+    STOPS_BEFORE_IT_IS_AT_REST,
+    /** A sender puts the messages that are handed back behind those that it has not sent. */
+    HOLDS_RETURNED_MESSAGES_LAST,
+    /** A shard stops before its senders have their messages back. */
+    STOPS_WITHOUT_CONFIRMATIONS
 }

@@ -21,7 +21,13 @@ record Item(Kind kind, int a, int b, int c, int epoch) {
         /** A request to hold new messages and flush, for an epoch (a) and a round (b). */
         DRAIN_SHARD,
         /** The notification that an epoch (a) has ended. */
-        SHARD_RELEASED
+        SHARD_RELEASED,
+        /** A message that a stopping shard returns to its sender's node. */
+        HANDED_BACK,
+        /** Follows the last such message. */
+        HAND_BACK_MARKER,
+        /** The echo of that marker. */
+        HAND_BACK_CONFIRMED
     }
 
     static Item of(Kind kind, long a, long b) {
@@ -30,6 +36,10 @@ record Item(Kind kind, int a, int b, int c, int epoch) {
 
     static Item message(int entity, int sender, int number) {
         return new Item(Kind.MESSAGE, entity, sender, number, 0);
+    }
+
+    Item as(Kind newKind) {
+        return new Item(newKind, a, b, c, epoch);
     }
 
     Item under(int newEpoch) {

@@ -68,7 +68,7 @@ final class LifecycleOutputs implements Conditions {
 
     @Override
     public boolean isShardStopping() {
-        return world.hosts.get(activation.node).leaving;
+        return world.hosts.get(activation.node).isPassivating();
     }
 
     @Override

@@ -1,7 +1,9 @@
 package dev.muster.sharding.explore;
 
+import dev.muster.sharding.cluster.handoff.HeldOrder;
 import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
 import dev.muster.sharding.cluster.handoff.ShardRoute;
+import dev.muster.sharding.cluster.handoff.ShardStop;
 import dev.muster.simulation.StateDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 final class ModelNode {
     static final int UNKNOWN = -1;
 
+    private static final List<HeldOrder.Phase> HELD_PHASES =
+            List.of(HeldOrder.Phase.HANDED_BACK, HeldOrder.Phase.UNSENT);
+
     final int index;
     boolean alive = true;
     int generation;
@@ -21,7 +26,7 @@ final class ModelNode {
     int target = ModelThread.HELD;
     int targetEpoch;
     long clock;
-    final List<Item> held = new ArrayList<>();
+    HeldOrder<Item> held = new HeldOrder<>();
     /** The held messages that are being delivered under the route's lock, or null while the lock is free. */
     @Nullable
     List<Item> draining;
@@ -50,10 +55,11 @@ final class ModelNode {
     /** Whether the node holds the lease that allows it to run entities. */
     boolean leased = true;
 
-    /** Whether Pekko is handing off the shard, which stops once it has quiesced. */
-    boolean goes;
-    /** Whether the entities have been asked to passivate. */
-    boolean leaving;
+    /** Null until Pekko asks for the shard to be stopped. */
+    @Nullable
+    ShardStop stop;
+    /** One bit for each node that has not confirmed the messages that were handed back to it. */
+    int unconfirmedSenders;
     /** The round of the latest drain request. */
     long round;
 
@@ -67,6 +73,14 @@ final class ModelNode {
         }
     }
 
+    ShardStop.Phase stopPhase() {
+        return stop == null ? ShardStop.Phase.SERVING : stop.phase();
+    }
+
+    boolean isPassivating() {
+        return stopPhase() == ShardStop.Phase.PASSIVATING || stopPhase() == ShardStop.Phase.HANDING_BACK;
+    }
+
     ModelNode copy() {
         ModelNode copy = new ModelNode(index, streams.size(), activations.length);
         copy.alive = alive;
@@ -75,7 +89,9 @@ final class ModelNode {
         copy.target = target;
         copy.targetEpoch = targetEpoch;
         copy.clock = clock;
-        copy.held.addAll(held);
+        if (held.size() > 0) {
+            HELD_PHASES.forEach(phase -> held.stream(phase).forEach(item -> copy.held.add(item, phase)));
+        }
         copy.draining = draining == null ? null : new ArrayList<>(draining);
         copy.drainTarget = drainTarget;
         copy.drainEpoch = drainEpoch;
@@ -96,24 +112,27 @@ final class ModelNode {
         copy.ownership = ownership == null ? null : StateMachineReflection.copy(ownership);
         copy.hosting = hosting;
         copy.leased = leased;
-        copy.goes = goes;
-        copy.leaving = leaving;
+        copy.stop = stop == null ? null : StateMachineReflection.copy(stop);
+        copy.unconfirmedSenders = unconfirmedSenders;
         copy.round = round;
     }
 
     void digest(StateDigest digest) {
         digest.add((alive ? 1 : 0)
                 + 2 * (hosting ? 1 : 0)
-                + 4 * (leaving ? 1 : 0)
+                + ((long) unconfirmedSenders << 20)
                 + (round << 32)
                 + 64L * (home + 1)
                 + (leased ? 8 : 0)
-                + (goes ? 1 << 17 : 0));
+                + (stopPhase().ordinal() << 16)); // Its clock stands still, so the phase is its whole state.
         digest.add(generation);
         StateMachineReflection.digest(route, digest);
         digest.add(target + 8L * targetEpoch + 4096L * (drainTarget + 2) + (1L << 20) * drainEpoch);
         digest.add(clock);
-        Item.digest(held, digest);
+        digest.add(held.size());
+        if (held.size() > 0) {
+            HELD_PHASES.forEach(phase -> Item.digest(held.stream(phase).toList(), digest));
+        }
         Item.digest(draining == null ? List.of() : draining, digest);
         digest.add(draining == null ? 0 : 1);
         sawRemoved.forEach(digest::add);
@@ -133,15 +152,15 @@ final class ModelNode {
     /** Discards all state of the process. Messages that its owner actor has already sent remain in flight. */
     void crash() {
         alive = false;
-        held.clear();
+        held = new HeldOrder<>();
         draining = null;
         streams.forEach(List::clear);
         region.clear();
         shard.clear();
         ownership = null;
         hosting = false;
-        goes = false;
-        leaving = false;
+        stop = null;
+        unconfirmedSenders = 0;
         target = ModelThread.HELD;
         Arrays.fill(activations, ModelThread.NO_ACTIVATION);
     }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.cluster.handoff.HeldOrder;
 import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
 import dev.muster.sharding.cluster.handoff.OwnershipOutput;
 import dev.muster.sharding.cluster.handoff.OwnershipOutput.Drain;
@@ -8,6 +9,8 @@ import dev.muster.sharding.cluster.handoff.OwnershipOutput.Located;
 import dev.muster.sharding.cluster.handoff.OwnershipOutput.Quiesced;
 import dev.muster.sharding.cluster.handoff.OwnershipOutput.Released;
 import dev.muster.sharding.cluster.handoff.OwnershipOutput.Reopen;
+import dev.muster.sharding.cluster.handoff.ShardStop;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.explore.Item.Kind;
 import java.util.List;
 
@@ -38,7 +41,8 @@ final class OwnershipModel {
     void shard(ModelNode host) {
         Item item = host.shard.remove(0);
         if (item.kind() == Kind.HAND_OFF) {
-            stopAtRest(host);
+            host.stop = new ShardStop(HandOffDeadlines.DEFAULT);
+            perform(host, host.stop.onStopRequested(0));
         } else {
             locate(host, item);
         }
@@ -91,12 +95,65 @@ final class OwnershipModel {
         begin();
     }
 
-    private void stopAtRest(ModelNode host) {
+    void perform(ModelNode host, List<ShardStop.Output> outputs) {
+        for (ShardStop.Output output : outputs) {
+            switch (output) {
+                case QUIESCE -> quiesce(host);
+                case DETACH -> detach(host);
+                case PASSIVATE -> new Activations(world).leave(host);
+                case HAND_BACK, RELEASE_SIBLINGS -> {} // Each activation sees the phase in a step of its own.
+                case ANNOUNCE -> sendMarkers(host);
+                case CONFIRM -> stopAwaiting(host, host.index);
+                case STOP -> stopped(host);
+            }
+        }
+    }
+
+    /** Returns a queued message to its sender's node. */
+    void handBack(ModelNode host, Item message) {
+        int sender = world.scenario.senders().get(message.b());
+        if (sender == host.index) {
+            takeBack(host, message);
+        } else if (!host.sawRemoved.contains(sender)) {
+            host.unconfirmedSenders |= 1 << sender;
+            host.streams.get(sender).add(message.as(Kind.HANDED_BACK));
+        }
+    }
+
+    void takeBack(ModelNode host, Item message) {
+        if (host.target != ModelThread.HELD || host.draining != null) {
+            throw new Violation(message + " returned to node " + host.index + " after its route had opened again");
+        }
+        host.held.add(
+                message,
+                world.fault == Fault.HOLDS_RETURNED_MESSAGES_LAST
+                        ? HeldOrder.Phase.UNSENT
+                        : HeldOrder.Phase.HANDED_BACK);
+        host.route.onMessageHeld(host.clock).forEach(output -> output.dispatchTo(new RouteOutputs(world, host, this)));
+    }
+
+    private void sendMarkers(ModelNode host) {
+        for (ModelNode sender : world.hosts) {
+            if ((host.unconfirmedSenders & (1 << sender.index)) != 0) {
+                host.streams.get(sender.index).add(Item.of(Kind.HAND_BACK_MARKER, 0, 0));
+            }
+        }
+        perform(host, host.stop.onNextOwnersWaiting(0));
+    }
+
+    /** Ends the wait for a sender that has its messages back or has been removed. */
+    void stopAwaiting(ModelNode host, int sender) {
+        host.unconfirmedSenders &= ~(1 << sender);
+        if (host.stop != null && (host.unconfirmedSenders == 0 || world.fault == Fault.STOPS_WITHOUT_CONFIRMATIONS)) {
+            perform(host, host.stop.onSendersConfirmed());
+        }
+    }
+
+    private void quiesce(ModelNode host) {
         if (host.ownership == null || world.fault == Fault.STOPS_BEFORE_IT_IS_AT_REST) {
-            stop(host);
+            perform(host, host.stop.onQuiesced());
             return;
         }
-        host.goes = true;
         if (world.fault != Fault.FORGETS_THAT_IT_LEAVES) {
             host.ownership.markLeaving();
         }
@@ -130,10 +187,10 @@ final class OwnershipModel {
      * Stops the owner actor, which first closes its own node's route and then waits for the senders that are still
      * using it.
      */
-    private void stop(ModelNode host) {
+    private void detach(ModelNode host) {
         OwnershipEpoch ownership = host.ownership;
         if (ownership == null) {
-            host.leaving = true;
+            perform(host, host.stop.onDetached(0));
             return;
         }
         ownership.markStopping();
@@ -145,8 +202,8 @@ final class OwnershipModel {
     }
 
     /** Completes the stop once all entities have been passivated. */
-    void stopped(ModelNode host) {
-        host.leaving = false;
+    private void stopped(ModelNode host) {
+        host.stop = null;
         host.shard.clear();
         if (host.ownership != null) {
             carryOut(host, host.ownership.onStopped());
@@ -200,9 +257,8 @@ final class OwnershipModel {
 
         @Override
         public void onQuiesced(Quiesced output) {
-            if (host.goes) {
-                host.goes = false;
-                stop(host);
+            if (host.stop != null) {
+                perform(host, host.stop.onQuiesced());
             } else {
                 world.quiet = true;
             }

@@ -22,8 +22,8 @@ final class RandomSchedule {
     private static final int WINDOW = 20;
 
     /** The probability of each optional step, in 100,000. */
-    private static final Map<Kind, Integer> CHANCES =
-            Map.of(Kind.PASSIVATE, 2_000, Kind.PREPARE, 100, Kind.SURRENDER, 20, Kind.TICK, 300);
+    private static final Map<Kind, Integer> CHANCES = Map.of(
+            Kind.PASSIVATE, 2_000, Kind.PREPARE, 100, Kind.SURRENDER, 20, Kind.TICK, 300, Kind.HAND_BACK, 20_000);
 
     private final DataPlaneModel world;
     private final Random random;
@@ -130,7 +130,7 @@ final class RandomSchedule {
     private boolean hasNothingUnderWay(ModelNode host) {
         boolean quiet = host.index != world.home
                 && host.ownership == null
-                && host.held.isEmpty()
+                && host.held.size() == 0
                 && host.draining == null
                 && host.region.isEmpty()
                 && host.shard.isEmpty()

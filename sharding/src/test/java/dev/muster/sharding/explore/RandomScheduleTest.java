@@ -21,7 +21,12 @@ class RandomScheduleTest {
     private static final Logger LOG = LoggerFactory.getLogger(RandomScheduleTest.class);
     private static final int ANY = Integer.MAX_VALUE;
     private static final Scenario LARGE = new Scenario(
-            4, List.of(0, 1, 2, 3, 0, 1, 2, 3), ANY, 50, new Scenario.Limits(ANY, ANY, ANY, ANY, Scenario.Change.NONE));
+            4,
+            List.of(0, 1, 2, 3, 0, 1, 2, 3),
+            ANY,
+            50,
+            new Scenario.Limits(ANY, ANY, ANY, ANY, Scenario.Change.NONE),
+            true);
 
     @Test
     @Tag("slow")

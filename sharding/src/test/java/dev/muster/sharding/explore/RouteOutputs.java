@@ -32,8 +32,8 @@ final class RouteOutputs implements RouteOutput.Handler {
 
     @Override
     public void openRoute(Open output) {
-        host.draining = new ArrayList<>(host.held);
-        host.held.clear();
+        host.draining = new ArrayList<>();
+        host.held.removeIf((message, phase) -> host.draining.add(message));
         host.drainTarget = DataPlaneModel.indexOf(output.owner());
         host.drainEpoch = (int) output.epoch();
     }

@@ -10,8 +10,9 @@ import java.util.List;
  * @param messages the number of messages that each sender sends to each entity
  * @param entities the number of entities in the shard
  * @param limits how often each optional step may occur
+ * @param handsBack whether a stopping shard may run out of time for its queues
  */
-record Scenario(int nodes, List<Integer> senders, int messages, int entities, Limits limits) {
+record Scenario(int nodes, List<Integer> senders, int messages, int entities, Limits limits, boolean handsBack) {
     /**
      * Limits on how often each optional step may occur.
      *
@@ -35,7 +36,7 @@ record Scenario(int nodes, List<Integer> senders, int messages, int entities, Li
     }
 
     public static Scenario of(List<Integer> senders, int messages) {
-        return new Scenario(2, senders, messages, 1, new Limits(0, 0, 0, 0, Change.NONE));
+        return new Scenario(2, senders, messages, 1, new Limits(0, 0, 0, 0, Change.NONE), false);
     }
 
     Scenario passivating(int times) {
@@ -54,6 +55,10 @@ record Scenario(int nodes, List<Integer> senders, int messages, int entities, Li
         return with(new Limits(limits.passivations, limits.handOffs, limits.surrenders, times, limits.change));
     }
 
+    Scenario handingBack() {
+        return new Scenario(nodes, senders, messages, entities, limits, true);
+    }
+
     Scenario crashing() {
         return changing(Change.CRASHING);
     }
@@ -63,6 +68,6 @@ record Scenario(int nodes, List<Integer> senders, int messages, int entities, Li
     }
 
     private Scenario with(Limits changed) {
-        return new Scenario(nodes, senders, messages, entities, changed);
+        return new Scenario(nodes, senders, messages, entities, changed, handsBack);
     }
 }

@@ -4,6 +4,8 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
 import dev.muster.sharding.cluster.handoff.ShardRoute;
+import dev.muster.sharding.cluster.handoff.ShardStop;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.simulation.StateDigest;
 import java.lang.reflect.Field;
@@ -20,11 +22,16 @@ final class StateMachineReflection {
     private static final List<Field> ROUTE = fieldsOf(ShardRoute.class);
     private static final List<Field> OWNERSHIP = fieldsOf(OwnershipEpoch.class);
     private static final List<Field> LIFECYCLE = fieldsOf(Lifecycle.class);
+    private static final List<Field> STOP = fieldsOf(ShardStop.class);
 
     private StateMachineReflection() {}
 
     static Lifecycle copy(Lifecycle lifecycle) {
         return copied(LIFECYCLE, lifecycle, new Lifecycle());
+    }
+
+    static ShardStop copy(ShardStop stop) {
+        return copied(STOP, stop, new ShardStop(HandOffDeadlines.DEFAULT));
     }
 
     static ShardRoute copy(ShardRoute route) {

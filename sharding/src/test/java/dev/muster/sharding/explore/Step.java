@@ -23,7 +23,7 @@ record Step(Kind kind, int a, int b) {
         TOLD,
         /** The coordinator starts the hand-off, and all regions discard the shard's home. */
         BEGIN,
-        /** The shard has stopped on a node (a). */
+        /** The last entity of the stopping shard has stopped on a node (a). */
         STOPPED,
         /** The shard of a crashed owner (a) is reallocated. */
         REHOME,
@@ -39,6 +39,8 @@ record Step(Kind kind, int a, int b) {
         DEPART,
         /** A node (a) abandons its hand-off. */
         SURRENDER,
+        /** The entities of a node (a) have used up the time for their queues. */
+        HAND_BACK,
         /** A node (a) crashes. */
         CRASH,
         /** The route of a node (a) receives a clock tick. */

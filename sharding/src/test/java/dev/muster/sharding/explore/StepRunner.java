@@ -1,6 +1,7 @@
 package dev.muster.sharding.explore;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.cluster.handoff.HeldOrder;
 import dev.muster.sharding.cluster.handoff.RouteOutput;
 import dev.muster.sharding.cluster.handoff.ShardRoute;
 import dev.muster.sharding.explore.ModelThread.Phase;
@@ -38,7 +39,9 @@ final class StepRunner {
             case GRACE -> endGrace(world.graces.remove(step.a()));
             case TOLD -> told(host, step.b());
             case BEGIN -> owners.begin();
-            case STOPPED -> owners.stopped(host);
+            case STOPPED -> owners.perform(host, host.stop.onEntitiesStopped());
+            case HAND_BACK ->
+                owners.perform(host, host.stop.tick(host.stop.deadlineNanos().orElseThrow()));
             case REHOME -> owners.rehome();
             case REMOVED -> removed(host, step.b());
             case LEASED -> owners.leased(host);
@@ -82,7 +85,7 @@ final class StepRunner {
     private void follow(int index, ModelThread sender, ModelNode host) {
         Item message = sender.carried();
         if (sender.seenTarget == ModelThread.HELD && host.target == ModelThread.HELD) {
-            host.held.add(message);
+            host.held.add(message, HeldOrder.Phase.UNSENT);
             route(host, host.route.onMessageHeld(host.clock));
             leave(index, sender);
         } else if (sender.seenTarget == ModelThread.HELD) {
@@ -143,6 +146,12 @@ final class StepRunner {
         Item item = world.hosts.get(from).streams.get(host.index).remove(0);
         if (item.kind() == Item.Kind.FLUSHED) {
             owners.flushed(host, from, item);
+        } else if (item.kind() == Item.Kind.HANDED_BACK) {
+            owners.takeBack(host, item.as(Item.Kind.MESSAGE));
+        } else if (item.kind() == Item.Kind.HAND_BACK_MARKER) {
+            host.streams.get(from).add(item.as(Item.Kind.HAND_BACK_CONFIRMED));
+        } else if (item.kind() == Item.Kind.HAND_BACK_CONFIRMED) {
+            owners.stopAwaiting(host, from);
         } else if (host.hosting && epochOf(host) == item.epoch()) {
             end.item = item.under(0);
             lookUp(end, host);
@@ -181,7 +190,7 @@ final class StepRunner {
     private void endGrace(GracePeriod grace) {
         ModelNode host = world.hosts.get(grace.node());
         if (grace.isOfStop()) {
-            entities.leave(host);
+            owners.perform(host, host.stop.onDetached(0));
         } else {
             route(host, host.route.onGracePeriodElapsed(grace.turn(), host.clock));
         }
@@ -211,6 +220,7 @@ final class StepRunner {
     private void removed(ModelNode host, int node) {
         host.sawRemoved.add(node);
         host.streams.get(node).clear();
+        owners.stopAwaiting(host, node);
         for (int i = 0; i < world.forgiven.length; i++) {
             if (world.scenario.senders().get(i) == host.index) {
                 world.forgiven[i] = world.begun[i][0];
