@@ -6,6 +6,7 @@ import com.datastax.oss.driver.api.core.DriverTimeoutException;
 import com.datastax.oss.driver.api.core.NodeUnavailableException;
 import com.datastax.oss.driver.api.core.RequestThrottlingException;
 import com.datastax.oss.driver.api.core.connection.BusyConnectionException;
+import com.datastax.oss.driver.api.core.connection.ClosedConnectionException;
 import com.datastax.oss.driver.api.core.connection.FrameTooLongException;
 import com.datastax.oss.driver.api.core.cql.ExecutionInfo;
 import com.datastax.oss.driver.api.core.servererrors.BootstrappingException;
@@ -47,6 +48,16 @@ final class CassandraFailures {
                 || error instanceof QueryValidationException
                 || error instanceof RequestThrottlingException
                 || error instanceof IllegalStateException);
+    }
+
+    /** Returns whether a request has failed only because no server was connected, or its connections were closed. */
+    static boolean isDisconnected(Throwable failure) {
+        if (failure instanceof AllNodesFailedException all) {
+            return all.getAllErrors().values().stream()
+                    .flatMap(List::stream)
+                    .allMatch(CassandraFailures::isDisconnected);
+        }
+        return failure instanceof NodeUnavailableException || failure instanceof ClosedConnectionException;
     }
 
     /** Returns whether a smaller page might succeed where this read has failed. */

@@ -11,11 +11,13 @@ import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.persistence.UnknownOutcomeException;
 import dev.muster.persistence.plugin.PluginFutures;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -27,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * {@link CassandraSessionManager} reopens or replaces as needed. Thread safe; nothing blocks.
  *
  * <p>A request survives the failure of one server: it moves to the next one within its timeout. See
- * {@link FailoverRetryPolicy} and {@link FrozenServerDetector}.
+ * {@link FailoverRetryPolicy} and {@link FrozenServerDetector}. If no server is connected, it waits for a
+ * reconnection within the same timeout.
  */
 final class CassandraSession implements Extension {
     private static final PerSystemExtensionId<CassandraSession> ID = new PerSystemExtensionId<>(CassandraSession::new);
@@ -35,7 +38,14 @@ final class CassandraSession implements Extension {
     /** A connection carries 1,024 requests, and a slow one is sent twice. */
     private static final int MAX_REQUESTS = 384;
 
+    private static final Duration RECONNECTION_POLL_INTERVAL = Duration.ofMillis(50);
+
+    /** A write with less time would probably end with an unknown outcome. */
+    private static final Duration MIN_ATTEMPT_TIMEOUT = Duration.ofMillis(250);
+
     private final CassandraSettings settings;
+    private final Duration requestTimeout;
+    private final NodeThreads threads;
     private final Executor executor;
     private final QuorumMonitor quorum;
     private final CassandraSessionManager sessions;
@@ -48,6 +58,8 @@ final class CassandraSession implements Extension {
     private CassandraSession(ExtendedActorSystem system) {
         this.settings = CassandraSettings.from(system.settings().config());
         this.executor = system.dispatcher();
+        this.requestTimeout = DriverSettings.requestTimeout(settings.driver());
+        this.threads = NodeThreads.of(system);
         this.quorum = new QuorumMonitor(settings);
         this.restores = new RestoreDetector(settings.keyspace(), NodeThreads.of(system));
         this.sessions = new CassandraSessionManager(settings, executor, NodeThreads.of(system), quorum, restores);
@@ -59,6 +71,8 @@ final class CassandraSession implements Extension {
     private CassandraSession(CassandraSession shared) {
         this.settings = shared.settings;
         this.executor = shared.executor;
+        this.requestTimeout = shared.requestTimeout;
+        this.threads = shared.threads;
         this.quorum = shared.quorum;
         this.restores = shared.restores;
         this.sessions = shared.sessions;
@@ -180,6 +194,39 @@ final class CassandraSession implements Extension {
     }
 
     private CompletableFuture<AsyncResultSet> executeInProfile(Statement<?> statement, String profile) {
+        long startNanos = System.nanoTime();
+        return executeOnce(statement, profile)
+                .exceptionallyCompose(failure -> retryWhileDisconnected(
+                        failure,
+                        startNanos,
+                        profile,
+                        left -> executeOnce(
+                                profile.equals(DriverSettings.READS_PROFILE) ? statement : statement.setTimeout(left),
+                                profile)));
+    }
+
+    /**
+     * Repeats a request until the driver has reconnected or the request's time is up. A conditional write that may have been
+     * applied is left to its caller, which has to know that in order to interpret a rejection.
+     *
+     * @param attempt receives the time that is left
+     */
+    private <T> CompletableFuture<T> retryWhileDisconnected(
+            Throwable failure, long startNanos, String profile, Function<Duration, CompletableFuture<T>> attempt) {
+        Throwable cause = PluginFutures.unwrap(failure);
+        Duration left =
+                requestTimeout.minusNanos(System.nanoTime() - startNanos).minus(RECONNECTION_POLL_INTERVAL);
+        boolean isRepeatable =
+                !profile.equals(DriverSettings.CONDITIONAL_PROFILE) || CassandraFailures.isDefinitelyNotWritten(cause);
+        if (!CassandraFailures.isDisconnected(cause) || !isRepeatable || left.compareTo(MIN_ATTEMPT_TIMEOUT) < 0) {
+            return CompletableFuture.failedFuture(failure);
+        }
+        return threads.completeOnTimeout(new CompletableFuture<>(), left, RECONNECTION_POLL_INTERVAL)
+                .thenCompose(attempt)
+                .exceptionallyCompose(next -> retryWhileDisconnected(next, startNanos, profile, attempt));
+    }
+
+    private CompletableFuture<AsyncResultSet> executeOnce(Statement<?> statement, String profile) {
         Supplier<CompletableFuture<AsyncResultSet>> request =
                 () -> sessions.getOrOpen().thenCompose(open -> {
                     restores.requireNoKnownLoss();
@@ -194,7 +241,13 @@ final class CassandraSession implements Extension {
 
     /** Returns the prepared statement. Callers must not keep it, because it belongs to the current driver session. */
     CompletableFuture<PreparedStatement> prepare(String cql) {
-        return sessions.getOrOpen().thenCompose(open -> open.prepare(cql));
+        return sessions.getOrOpen().thenCompose(open -> {
+            CompletableFuture<PreparedStatement> prepared = open.prepare(cql);
+            return prepared.isDone() && !prepared.isCompletedExceptionally()
+                    ? prepared
+                    : prepared.exceptionallyCompose(failure -> retryWhileDisconnected(
+                            failure, System.nanoTime(), DriverSettings.PROFILE, left -> open.prepare(cql)));
+        });
     }
 
     private Optional<StoreFault> fault() {

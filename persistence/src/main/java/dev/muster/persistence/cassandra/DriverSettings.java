@@ -8,6 +8,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.address.HostName;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -114,6 +115,10 @@ public final class DriverSettings {
             throw new IllegalArgumentException(
                     ROOT + "." + key + " must be 100 ms to " + maxMillis + " ms, was " + millis + " ms");
         }
+    }
+
+    static Duration requestTimeout(Config driver) {
+        return driver.getDuration(REQUEST_PREFIX + "timeout");
     }
 
     /** Returns whether all contact points are loopback addresses. */
