@@ -102,6 +102,7 @@ public final class EntityContext<E extends Entity<E>> {
      * the entity's own write has committed, do it in {@link dev.muster.sharding.Persisted#thenRun}.
      */
     public ReplicatedData replicated() {
+        behavior.sideEffects().markReplicatedDataUsed();
         return reach("replicated()").replicated();
     }
 

@@ -36,7 +36,7 @@ class ShardingLayersTest {
             foundation.subscription: foundation.codec foundation.memory
             foundation.subscription: foundation.request foundation.threads foundation.watch
             threads:                 foundation.threads
-            core.lifecycle:
+            core.lifecycle:          foundation.request
             core.journal:            foundation.* pekko
             core.delivery:           foundation.* core.journal
             core.behavior:           foundation.* spi core.delivery

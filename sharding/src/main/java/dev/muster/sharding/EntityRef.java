@@ -66,13 +66,14 @@ public interface EntityRef<E extends Entity<E>> {
     <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout);
 
     /**
-     * Sends a one-way request (fire-and-forget). It runs at most once, and the sender learns neither its reply nor its
-     * failure.
+     * Sends a one-way request (fire-and-forget). It takes effect at most once, and the sender learns neither its reply
+     * nor its failure.
      *
-     * <p>During a rolling release, a request that the entity's owner does not support yet is resent as for
-     * {@link #ask(Request)}. If the type's ask timeout expires first, the request is dropped, counted and logged. The
-     * same happens to a handler's tell if the node has no room for it: it is sent only after the handler has
-     * returned, so there is no caller left to throw {@link Overloaded} to.
+     * <p>A tell that cannot run now waits in memory, in order, for an owner, a node lease, the store or the end of a
+     * rolling release. Its handler may run again if its write was postponed or has provably not been stored, so call
+     * other systems in {@code thenRun} or {@code pipeBlocking}. A tell can be lost with a node or with a write whose
+     * outcome is unknown. A handler's tell is dropped, counted and logged if the node has no room for it: it is sent
+     * only after the handler has returned, so there is no caller left to throw {@link Overloaded} to.
      *
      * @throws UnserializableMessage if the request cannot be encoded
      * @throws Overloaded if this node has too many messages queued for the entity, its shard or its node; nothing was

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The caller's ask timeout still applies. If the entity is passivated, moves or restarts before it replies, Muster
- * sends it the request again. One instance holds at most {@value WaitingReplies#MAX_WAITING} requests; when another
+ * sends it the request again. An ask without an idempotency key is not sent again if its handler has started a pipe or
+ * sent a request. It fails with {@link EntityFailed} and an unknown outcome instead.
+ *
+ * <p>One instance holds at most {@value WaitingReplies#MAX_WAITING} requests; when another
  * arrives, the oldest fails with {@link Overloaded}.
  *
  * <p>A request with an idempotency key, or an outbox message, waits only once however often it is resent, and its reply

@@ -2,8 +2,10 @@ package dev.muster.sharding;
 
 import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.codec.ShardingStats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
@@ -24,6 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node of an old release of an application and one of a new release serve the same entities. */
 @SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
@@ -31,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("extended")
 class TwoReleasesTest {
     private final List<ActorTestKit> kits = new ArrayList<>();
+    private String budget = "auto";
 
     @TempDir
     private Path snapshots;
@@ -124,8 +130,11 @@ class TwoReleasesTest {
 
     @Test
     void an_unsupported_ask_times_out_with_the_reason_and_an_unsupported_tell_is_counted() {
-        Sharding old = start(OldTill.class, OldTill::new, TestNode.PATIENT);
-        old.entity(OldTill.class, "t").await(new OldTill.Pay(0, OldTill.Coin.EURO));
+        Sharding old = start(OldTill.class, OldTill::new, TestNode.PATIENT.withAskTimeout(Duration.ofMillis(500)));
+        old.entity(OldTill.class, "t")
+                .ask(new OldTill.Pay(0, OldTill.Coin.EURO), Duration.ofMinutes(1))
+                .toCompletableFuture()
+                .join();
         Sharding present = start(NewTill.class, NewTill::new, TestNode.PATIENT.withAskTimeout(Duration.ofMillis(500)));
         EntityRef<NewTill> till = present.entity(NewTill.class, "t");
         patiently()
@@ -147,9 +156,57 @@ class TwoReleasesTest {
 
         patiently().until(() -> {
             till.tell(new NewTill.Refund(2));
-            return present.counters().deliveries().undelivered() > 0;
+            return old.counters().deliveries().undelivered() > 0;
         });
         assertThat(NewTill.REFUNDED).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void tells_without_room_to_wait_throw_and_the_others_outlast_their_sender_and_their_owner(boolean isOneEntity) {
+        budget = "1MiB";
+        Sharding old = start(OldTill.class, OldTill::new, TestNode.PATIENT);
+        old.entity(OldTill.class, "t0").await(new OldTill.Pay(0, OldTill.Coin.EURO));
+        ProtocolRegistry.of(kits.get(0).system()).rollout("Till").setHasOtherMembers(true);
+        Sharding sender = start(NewTill.class, NewTill::new, TestNode.PATIENT);
+        NewTill.Pay pay = new NewTill.Pay(0, NewTill.Coin.EURO, null);
+        List<String> accepted = new ArrayList<>();
+
+        assertThatThrownBy(() -> {
+                    for (int number = 0; number < 5000; number++) {
+                        String id = "t" + (isOneEntity ? 0 : number);
+                        sender.entity(NewTill.class, id).tell(new NewTill.Refund(number));
+                        accepted.add(id + " " + number);
+                        if (number % 20 == 0) {
+                            assertThat(ask(sender.entity(NewTill.class, id), pay))
+                                    .succeedsWithin(1, TimeUnit.MINUTES);
+                        }
+                    }
+                })
+                .isInstanceOf(Overloaded.class);
+        assertThat(sender.entity(NewTill.class, "t0").await(pay)).isEqualTo("old 0 EURO");
+        if (isOneEntity) {
+            sender.entity(NewTill.class, "other").tell(pay);
+        }
+        patiently()
+                .until(() -> ShardingStats.of(kits.get(0).system())
+                                .tellsAwaitingRollout
+                                .sum()
+                        == accepted.size());
+        start(NewTill.class, NewTill::new, TestNode.PATIENT)
+                .entity(NewTill.class, "t0")
+                .await(pay);
+        for (int leaving : List.of(1, 0)) {
+            CoordinatedShutdown.get(kits.get(leaving).system())
+                    .runAll(CoordinatedShutdown.unknownReason())
+                    .toCompletableFuture()
+                    .join();
+        }
+
+        patiently().until(() -> NewTill.REFUNDED.size() >= accepted.size());
+        assertThat(NewTill.REFUNDED).containsExactlyInAnyOrderElementsOf(accepted);
+        assertThat(NewTill.REFUNDED.stream().filter(refund -> refund.startsWith("t0 ")))
+                .containsExactlyElementsOf(isOneEntity ? accepted : accepted.subList(0, 1));
     }
 
     @Test
@@ -173,7 +230,8 @@ class TwoReleasesTest {
      * leaves.
      */
     private <E extends Entity<E>> Sharding start(Class<E> type, Supplier<E> factory, EntitySettings settings) {
-        ActorTestKit kit = TestNode.create(snapshots, Map.of("pekko.cluster.sharding.rebalance-interval", "1h"));
+        ActorTestKit kit = TestNode.create(
+                snapshots, Map.of("pekko.cluster.sharding.rebalance-interval", "1h", "muster.memory-budget", budget));
         kits.add(kit);
         Sharding sharding = Sharding.start(
                 kit.system(),

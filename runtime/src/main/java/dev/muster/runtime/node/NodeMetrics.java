@@ -240,6 +240,11 @@ public final class NodeMetrics {
         add("muster_memory_used_bytes", "Estimated memory that is charged to the budget.", "use", counts.usedBytes());
         add("muster_memory_refusals_total", "Work refused for lack of room in the budget.", "use", counts.refusals());
         add(
+                "muster_delivery_waiting_tells",
+                "Accepted tells that wait for a lease, the store or a rollout.",
+                "reason",
+                counts.waitingTells());
+        add(
                 "muster_overload_dropped_asks_total",
                 "Queued asks dropped because they had expired or were about to.",
                 counts.droppedAsks());
@@ -278,7 +283,7 @@ public final class NodeMetrics {
                 counters.strays());
         add(
                 "muster_delivery_undelivered_total",
-                "Requests that reached no entity, because it had failed and stopped.",
+                "Requests that reached no entity, because it had failed and stopped, and tells that were lost.",
                 counters.undelivered());
         add(
                 "muster_delivery_expired_asks_total",

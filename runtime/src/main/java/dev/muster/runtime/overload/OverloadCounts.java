@@ -6,6 +6,8 @@ import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
@@ -15,6 +17,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  *
  * @param usedBytes by the label of the use
  * @param refusals by the label of the use
+ * @param waitingTells by what they wait for
  */
 public record OverloadCounts(
         long budgetBytes,
@@ -23,7 +26,11 @@ public record OverloadCounts(
         long droppedAsks,
         long refusedLateAsks,
         long handedBackRequests,
-        long senderPauses) {
+        long senderPauses,
+        Map<String, Long> waitingTells) {
+    public OverloadCounts {
+        waitingTells = Objects.requireNonNullElse(waitingTells, Map.of()); // An earlier release reports none.
+    }
 
     /** Reads the counts in constant time. */
     public static OverloadCounts read(ClassicActorSystemProvider system) {
@@ -36,7 +43,14 @@ public record OverloadCounts(
                 stats.droppedAsks.sum(),
                 stats.refusedLateAsks.sum(),
                 stats.handedBackRequests.sum(),
-                stats.senderPauses.sum());
+                stats.senderPauses.sum(),
+                new TreeMap<>(Map.of(
+                        "lease",
+                        stats.tellsAwaitingLease.sum(),
+                        "rollout",
+                        stats.tellsAwaitingRollout.sum(),
+                        "store",
+                        stats.tellsAwaitingStore.sum())));
     }
 
     private static Map<String, Long> countByUse(ToLongFunction<MemoryUse> count) {

@@ -73,6 +73,7 @@ public final class RefusalWarnings {
         return switch (use) {
             case QUEUED -> "find the busy entities with muster ctl hot";
             case BLOCKED -> "look for unanswered messages with muster ctl messages";
+            case WAITING_TELLS -> "see what they wait for with muster ctl status";
             case ACTIVATIONS -> "check the store's latency, or call fewer inactive entities at once";
             case REPLAY -> "take snapshots more often, or store smaller events";
             case LIVE_UPDATES -> "use fewer subscriptions or smaller updates";

@@ -5,6 +5,7 @@ import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.sharding.core.lifecycle.Output;
 import dev.muster.sharding.explore.Item.Kind;
+import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.util.List;
 
 /** Passes one item to an entity's {@link Lifecycle}, and performs the outputs for an entity that stores nothing. */
@@ -36,7 +37,7 @@ final class LifecycleOutputs implements Conditions {
                 case STASH -> isStashed = true;
                 case REFUSE_QUEUED_AS_START_FAILED -> isStashed = false;
                 case CREATE_INSTANCE -> perform(lifecycle.onInstanceCreated(false, this));
-                case FAIL_START_WITHOUT_LEASE -> perform(lifecycle.onStartFailed(true, this));
+                case FAIL_START_WITHOUT_LEASE -> perform(lifecycle.onStartFailed(RequestObstacle.NO_LEASE, this));
                 case RUN_ON_ACTIVATE -> requireNoOtherInstance();
                 case DRAIN -> perform(lifecycle.onDrainChecked(false, this));
                 case STORE_DELIVERY_PROGRESS -> perform(lifecycle.onProgressChecked());

@@ -26,7 +26,8 @@ final class OverloadTable {
             counter("HANDED-BACK", "handedBackRequests"),
             counter("PAUSES", "senderPauses"),
             byUse("REFUSED", "refusals", Long::toString),
-            byUse("BUDGET-USED", "usedBytes", OverloadTable::formatBytes));
+            byUse("BUDGET-USED", "usedBytes", OverloadTable::formatBytes),
+            byUse("WAITING-TELLS", "waitingTells", Long::toString));
 
     private OverloadTable() {}
 

@@ -193,6 +193,7 @@ public final class ReleaseManager {
         for (TypeProtocol type : protocols()) {
             RolloutGuard rollout = rollouts.apply(type.name());
             rollout.setOtherReleases(others);
+            rollout.setHasOtherMembers(!memberHashes.isEmpty());
             rollout.setComponentHistory(contract.componentHistory(type.schema(), protocols()));
             rollout.narrowerReaders().update(type.schema(), contract.joinedSchemas(type.name(), readers::contains));
         }

@@ -292,7 +292,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     @Nullable
     HeldCall holdIfInHandler() {
         HeldCall held = sender == null ? null : new HeldCall(this::sendDeferred);
-        return sender != null && held != null && sender.tryDeferSend(held) ? held : null;
+        return sender != null && held != null && sender.tryDeferRequest(held) ? held : null;
     }
 
     /**
@@ -386,7 +386,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
 
     private void sendOrDefer(EntityBehavior sendingEntity, RequestDelivery delivery, PendingAsk<?> pending) {
         Runnable sendAction = () -> sendDeferred(delivery);
-        if (sendingEntity.tryDeferSend(sendAction)) {
+        if (sendingEntity.tryDeferRequest(sendAction)) {
             pending.setBeforeWaitAction(() -> sendingEntity.sendNowIfDeferred(sendAction));
         } else {
             send(delivery);
@@ -409,7 +409,8 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                 .toDelivery(id, request, replyTo, null, trace)
                 .withContext(contextToSend())
                 .withSender(from);
-        if (sender == null || !sender.tryDeferSend(() -> sendDeferred(delivery))) {
+        boolean isDeferred = sender != null && sender.tryDeferRequest(() -> sendDeferred(delivery));
+        if (!isDeferred && !gateway.tellRetrier().tryQueueBehindReturned(delivery)) {
             send(delivery);
         }
     }
@@ -428,7 +429,11 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             return new EntityName(sender.typeName(), sender.id());
         }
         RunningEntity handling = gateway.asks().threads().handlingEntity();
-        return handling == null ? null : new EntityName(handling.entityType(), handling.entityId());
+        if (handling == null) {
+            return null;
+        }
+        handling.onRequestSent();
+        return new EntityName(handling.entityType(), handling.entityId());
     }
 
     private boolean maySend() {
@@ -450,6 +455,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             return;
         }
         try {
+            if (gateway.tellRetrier().tryQueueBehindReturned(delivery)) {
+                return;
+            }
             Activation previous = cachedActivation;
             cache(route.sendFromHandler(delivery, previous), previous);
         } catch (Overloaded | NotOwner | UnserializableMessage rejected) {

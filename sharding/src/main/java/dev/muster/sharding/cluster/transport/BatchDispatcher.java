@@ -84,9 +84,7 @@ final class BatchDispatcher implements StreamItemCodec.Handler {
 
     @Override
     public void onTellReturned(StreamItem.ReturnedTell returnedTell) {
-        transport
-                .replyExecutor()
-                .execute(() -> transport.handler().onTellReturned(returnedTell.delivery(), returnedTell.reason()));
+        dispatchSafely(() -> transport.handler().onTellReturned(returnedTell.delivery(), returnedTell.reason()));
     }
 
     @Override

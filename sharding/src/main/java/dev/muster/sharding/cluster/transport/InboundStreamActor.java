@@ -4,6 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.request.WaitingTellCharge;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -207,7 +208,10 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
             }
             removeSender(batch.from());
             PauseTracker pauseTracker = new PauseTracker(
-                    binding.handler()::admit, use -> transport.budget().hasRoom(use, 1, 0));
+                    binding.handler()::admit,
+                    use -> use == MemoryUse.WAITING_TELLS
+                            ? WaitingTellCharge.mayOverdraw(transport.budget())
+                            : transport.budget().hasRoom(use, 1, 0));
             state = new SenderState(batch.from(), batch.session(), pauseTracker, creditTo);
             senders.put(batch.from(), state);
         }

@@ -94,6 +94,8 @@ public final class OutboundStream implements Runnable {
     private volatile long gapRound = StreamCredit.NO_GAP;
     /** Set by a tick to make the send task send a probe. */
     private volatile boolean isProbeDue;
+
+    private volatile long lastStallProbeNanos = System.nanoTime();
     /** Confined to the tick. */
     private StreamPosition acknowledgedAtLastTick = StreamPosition.START;
     /** The ticks since the acknowledged position last moved. Confined to the tick. */
@@ -166,15 +168,31 @@ public final class OutboundStream implements Runnable {
             receiver.requireWithinSizeLimit(request);
         }
         boolean hasRoom =
-                unsent.hasRoomForRequest(request.delivery(), pauses) && !isPausedDuringShutdown(request.delivery());
+                unsent.hasRoomForRequest(request.delivery(), pauses) && !isPausedDuringShutdown(request.delivery()) && !isStalled(request.delivery());
         if (!hasRoom
                 && !(mayOverdraw
                         && transport.budget().mayOverdraw(request.delivery().estimatedBytes()))) {
+
             transport.counters().streamOverflows.increment();
             transport.budget().recordRefusal(MemoryUse.UNSENT_REQUESTS);
             return false;
         }
         enqueue(request);
+        return true;
+    }
+
+    /** A refused tell causes no credit, so a probe repeats the one that has ended the stall, in case it was lost. */
+    private boolean isStalled(RequestDelivery delivery) {
+        Pauses current = pauses;
+        if (current.isEmpty() || !delivery.isTell() || !current.isStalled(EntityKey.of(delivery))) {
+            return false;
+        }
+        long nowNanos = System.nanoTime();
+        if (nowNanos - lastStallProbeNanos >= THROTTLE_PROBE_INTERVAL.toNanos()) {
+            lastStallProbeNanos = nowNanos;
+            isProbeDue = true;
+            schedule();
+        }
         return true;
     }
 

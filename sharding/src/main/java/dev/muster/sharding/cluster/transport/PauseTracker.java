@@ -7,7 +7,9 @@ import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -20,12 +22,18 @@ import java.util.function.Predicate;
  */
 @Pure
 final class PauseTracker {
+    /** Beyond this number, the type is listed instead, so that the names fit in a credit. */
+    private static final int MAX_STALLED_NAMES = 24;
+
     private final Function<RequestDelivery, Admission> admit;
     private final Predicate<MemoryUse> hasRoom;
     /** A sample tell for each entity that is full. */
     private final Map<EntityKey, RequestDelivery> fullEntities = new LinkedHashMap<>();
     /** A sample tell for each part of the budget that is full. */
     private final Map<MemoryUse, RequestDelivery> fullUses = new EnumMap<>(MemoryUse.class);
+
+    /** A sample tell for each entity or type that is stalled, by its key in the pauses. */
+    private final Map<EntityKey, RequestDelivery> stalled = new LinkedHashMap<>();
 
     private Pauses pauses = Pauses.NONE;
     private boolean isStale;
@@ -47,22 +55,40 @@ final class PauseTracker {
             case ENTITY_FULL -> fullEntities.put(EntityKey.of(tell), sampleOf(tell)) == null;
             case QUEUES_FULL -> fullUses.put(MemoryUse.QUEUED, sampleOf(tell)) == null;
             case ACTIVATIONS_FULL -> fullUses.put(MemoryUse.ACTIVATIONS, sampleOf(tell)) == null;
+            case ENTITY_STALLED, TYPE_STALLED -> onStalled(tell, admission);
             case ACCEPTED, TOO_LATE -> false;
         };
         isStale |= isNew;
         return isNew;
     }
 
+    /** A sender that keeps sending, as an earlier release does, is paused as the last resort. */
+    private boolean onStalled(RequestDelivery tell, Admission admission) {
+        EntityKey entity = EntityKey.of(tell);
+        boolean isByName = admission == Admission.ENTITY_STALLED
+                && (stalled.size() < MAX_STALLED_NAMES || stalled.containsKey(entity.asStalled()));
+        boolean isNew = stalled.put(isByName ? entity.asStalled() : entity.asStalledType(), sampleOf(tell)) == null;
+        return (!hasRoom.test(MemoryUse.WAITING_TELLS) && fullEntities.put(entity, sampleOf(tell)) == null) || isNew;
+    }
+
+    private boolean needsNoPause(RequestDelivery sample) {
+        Admission admission = admit.apply(sample);
+        return admission == Admission.ACCEPTED || (admission.isStalled() && hasRoom.test(MemoryUse.WAITING_TELLS));
+    }
+
     /** Ends the pauses for which there is room again. */
     void review() {
-        isStale |= fullEntities.values().removeIf(sample -> admit.apply(sample) == Admission.ACCEPTED);
+        isStale |= stalled.values().removeIf(sample -> !admit.apply(sample).isStalled());
+        isStale |= fullEntities.values().removeIf(this::needsNoPause);
         isStale |= fullUses.entrySet().removeIf(full -> hasRoom.test(full.getKey()) && nodeAdmits(full.getValue()));
     }
 
     Pauses pauses() {
         if (isStale) {
             isStale = false;
-            pauses = fullUses.isEmpty() ? Pauses.of(fullEntities.keySet()) : Pauses.ALL_TELLS;
+            Set<EntityKey> listed = new LinkedHashSet<>(fullEntities.keySet());
+            listed.addAll(stalled.keySet());
+            pauses = fullUses.isEmpty() ? Pauses.of(listed) : Pauses.ALL_TELLS;
         }
         return pauses;
     }

@@ -8,6 +8,10 @@ import java.util.Set;
  * The tells that the receiver of a stream has no room for. Every credit carries the complete state, so a credit that is
  * lost or duplicated is corrected by the next one.
  *
+ * <p>A pause suits a queue that is moving. If an entity's tells wait for the store or a rollout, paused ones would hold up
+ * its asks and fill the sender's memory. Such an entity or type is listed as {@linkplain EntityKey#asStalled stalled}
+ * instead, and the sender refuses new tells to it. An earlier release ignores those keys.
+ *
  * @param allTells whether the tells to all entities are paused
  * @param entities the entities whose tells are paused in any case
  */
@@ -39,5 +43,9 @@ public record Pauses(boolean allTells, Set<EntityKey> entities) {
 
     boolean covers(EntityKey entity) {
         return allTells || entities.contains(entity);
+    }
+
+    boolean isStalled(EntityKey entity) {
+        return entities.contains(entity.asStalled()) || entities.contains(entity.asStalledType());
     }
 }

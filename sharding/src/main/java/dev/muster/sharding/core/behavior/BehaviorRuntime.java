@@ -16,6 +16,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
 import dev.muster.sharding.core.delivery.Recurrence;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.subscription.EntityTopic;
 import dev.muster.sharding.foundation.subscription.TopicEntity;
 import dev.muster.sharding.foundation.threads.Drainable;
@@ -195,6 +196,9 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     public <T> void pipe(
             CompletionStage<T> stage, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure) {
         addOutput(new BehaviorOutput.Pipe(pipe -> stage.whenComplete(forwardToPipe(pipe, request, onFailure))));
+        if (!(stage instanceof PendingAsk)) { // Any other stage may be running already.
+            behavior.sideEffects().markActedOutside();
+        }
     }
 
     @Override

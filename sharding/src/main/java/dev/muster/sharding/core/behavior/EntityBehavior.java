@@ -104,6 +104,11 @@ public final class EntityBehavior {
         return outboxController;
     }
 
+    /** Returns whether the entity resumes its background work from its stored state, as a workflow or a consumer does. */
+    public boolean resumesOwnWork() {
+        return drainable != null;
+    }
+
     /** See {@link Drainable#drain}. Other entities have no background work. */
     public boolean drain() {
         return drainable == null || drainable.drain();
@@ -622,6 +627,15 @@ public final class EntityBehavior {
         return currentEnvironment != null && sideEffects.tryDeferSend(sendAction, currentEnvironment.currentThread());
     }
 
+    /** Like {@link #tryDeferSend}, for a request to an entity. */
+    public boolean tryDeferRequest(Runnable sendAction) {
+        boolean isDeferred = tryDeferSend(sendAction);
+        if (isDeferred) {
+            sideEffects.markRequestSent();
+        }
+        return isDeferred;
+    }
+
     /**
      * Sends a deferred message immediately because the caller is about to block on its reply. Handlers should not
      * block, but one that does would otherwise wait forever for a message that was never sent. Thread safe.
@@ -637,6 +651,7 @@ public final class EntityBehavior {
                         + "] cannot wait for a reply, because it uses group commit and its messages wait for a later"
                         + " commit. Use pipe(entity(...).ask(...), ...)");
             }
+            sideEffects.markActedOutside();
             sendAction.run();
         }
     }

@@ -27,6 +27,9 @@ public final class SideEffectCollector {
     private boolean hasStartedWrite;
 
     private boolean isHandlerRunning;
+    private boolean hasActedOutside;
+    private boolean hasSentRequest;
+    private boolean usesReplicatedData;
 
     /** The queue in which the current request should wait for a deferred reply, if the handler chose one. */
     private @Nullable DeferredReplyQueue deferredReplyQueue;
@@ -69,6 +72,34 @@ public final class SideEffectCollector {
      */
     public void markWriteStarted() {
         hasStartedWrite = true;
+    }
+
+    /** Records that the code has started work that discarding its outputs would not undo, such as an awaited ask. */
+    public void markActedOutside() {
+        hasActedOutside = true;
+    }
+
+    /** Returns whether the last handler is known to have started such work. Its direct calls to a service are not visible. */
+    public boolean hasActedOutside() {
+        return hasActedOutside;
+    }
+
+    /** Writes to replicated data take effect at once, and any later handler may use the same handle. */
+    public void markReplicatedDataUsed() {
+        usesReplicatedData = true;
+    }
+
+    public boolean usesReplicatedData() {
+        return usesReplicatedData;
+    }
+
+    void markRequestSent() {
+        hasSentRequest = true;
+    }
+
+    /** Returns whether the outputs of the last handler include a request to an entity. */
+    public boolean hasSentRequest() {
+        return hasSentRequest;
     }
 
     public boolean isInUserCode(Object callingThread) {
@@ -130,6 +161,8 @@ public final class SideEffectCollector {
     /** Runs the handler of a request, and checks that it returns the write that it started, if any. */
     Effect<?> runHandler(String typeName, Object request, Supplier<Effect<?>> handler) {
         hasStartedWrite = false;
+        hasActedOutside = false;
+        hasSentRequest = false;
         deferredReplyQueue = null;
         currentRequest = request.getClass();
         isHandlerRunning = true;

@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.FailureCodec.ReturnCause;
+import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the asks without a key whose replies one entity instance has deferred. Those that are still pending when the
- * instance stops are returned to their callers, which retry them. Not thread safe: the instance owns it.
+ * instance stops are returned to their callers, which retry them. An ask whose handler has started a pipe or sent
+ * a request fails instead, because a retry would repeat that work. Not thread safe: the instance owns it.
  */
 final class DeferredAsks {
     private final EntityBehavior behavior;
@@ -30,21 +32,28 @@ final class DeferredAsks {
     }
 
     /** Defers the reply to a request by adding it to a queue. A one-way request needs no reply and is ignored. */
-    void add(DeferredReplyQueue replies, RequestDelivery delivery, Class<?> requestType) {
+    void add(DeferredReplyQueue replies, RequestDelivery delivery, Class<?> requestType, boolean hasStartedWork) {
         if (delivery.replyTo().isOneWay()) {
             return;
         }
-        DeferredRequest request = new DeferredRequest(replies, delivery.withoutContent(), requestType);
+        DeferredRequest request = new DeferredRequest(
+                replies, delivery.withoutContent(), requestType, !hasStartedWork || behavior.resumesOwnWork());
         pending.add(request);
         replies.add(request);
     }
 
     /**
      * Returns for a retry the requests that the last handler replied to, because its write was discarded. They have
-     * already left their queue, so nothing else would ever reply to them.
+     * already left their queue, so nothing else would ever reply to them. Those that must not be repeated wait
+     * for the handler's next run.
      */
     void returnUnsentReplies() {
-        returnForRetry(pending.stream().filter(request -> request.hasReply).toList(), ReturnCause.WRITE_POSTPONED);
+        returnForRetry(
+                pending.stream()
+                        .filter(request -> request.hasReply && request.isRepeatable)
+                        .toList(),
+                ReturnCause.WRITE_POSTPONED);
+        requeueUnsentReplies();
     }
 
     /** Puts those requests back into their queues instead, because a retry would arrive after the coming erasure. */
@@ -78,7 +87,15 @@ final class DeferredAsks {
         unsentCount = 0;
         for (DeferredRequest request : requests) {
             RequestDelivery delivery = request.delivery;
-            delivery.replyTo().requestRetry(delivery, FailureCodec.returnText(delivery, cause));
+            String text = FailureCodec.returnText(delivery, cause);
+            if (request.isRepeatable) {
+                delivery.replyTo().requestRetry(delivery, text);
+            } else {
+                delivery.replyTo()
+                        .fail(
+                                ReplyStatus.ENTITY_FAILED,
+                                text + "; its handler has started other work, so the outcome is unknown");
+            }
         }
     }
 
@@ -90,12 +107,15 @@ final class DeferredAsks {
         private final DeferredReplyQueue queue;
         private final RequestDelivery delivery;
         private final Class<?> requestType;
+        private final boolean isRepeatable;
         /** Whether a handler has produced the reply, which may still be waiting for a write to commit. */
         private boolean hasReply;
 
         private @Nullable Consumer<RequestDelivery> lastReply;
 
-        DeferredRequest(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
+        DeferredRequest(
+                DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType, boolean isRepeatable) {
+            this.isRepeatable = isRepeatable;
             this.queue = queue;
             this.delivery = delivery;
             this.requestType = requestType;

@@ -58,7 +58,7 @@ public final class DeferredReplies implements EntityFeature {
         if (output instanceof BehaviorOutput.DeferReply deferral && turn instanceof RequestTurn request) {
             RequestDelivery delivery = request.delivery();
             if (delivery.key() == null) {
-                asks.add(deferral.replies(), delivery, request.requestType());
+                asks.add(deferral.replies(), delivery, request.requestType(), request.hasStartedWork());
             } else {
                 parked.add(deferral.replies(), delivery, request.requestType());
             }

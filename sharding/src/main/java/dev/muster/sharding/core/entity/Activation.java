@@ -21,9 +21,11 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestObstacle;
 import dev.muster.sharding.foundation.threads.ThreadProgress;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +54,7 @@ public final class Activation extends EntityMailbox {
     private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
+    private static final Duration MAX_BACKOFF_WHILE_STOPPING = Duration.ofSeconds(1);
     private static final Duration DORMANCY_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     private final Host host;
@@ -87,13 +90,20 @@ public final class Activation extends EntityMailbox {
     @Override
     void receive(EntityInput input) {
         try {
-            releaseHeldTells(input.message());
+            WaitingTells tells = waitingTellsIfPresent();
+            if (tells != null) {
+                handBackQueued();
+                tells.beforeMessage(input.message());
+            }
             if (!input.tryEndOnArrival(this)) {
                 dispatch(input);
             }
             if (queueIfPresent() != null) {
                 drainQueue();
                 holdQueuedTells();
+            }
+            if (waitingTellsIfPresent() != null) {
+                handBackQueued();
             }
             perform(lifecycle().onQueueDrained());
         } catch (Throwable thrown) { // An escaping exception would leave the mailbox unscheduled forever.
@@ -153,7 +163,7 @@ public final class Activation extends EntityMailbox {
         } else if (message instanceof NoLease refused) {
             if (refused.instance() == instance) {
                 getOrCreateQueue().removeIf(this::tryHoldForLease); // The lease may be back already.
-                failStart(new NotOwner("its node has no lease"));
+                failStart(new NotOwner("its node has no lease"), RequestObstacle.NO_LEASE);
             }
         } else {
             return false;
@@ -169,7 +179,12 @@ public final class Activation extends EntityMailbox {
         } else if (failure == null) {
             registration.write().run();
         } else {
-            perform(lifecycle().onStoreResult(StoreResult.REJECTED, conditions), failure);
+            // A restart at once would repeat a tell's write as fast as the schedule fails.
+            perform(
+                    lifecycle()
+                            .onStoreResult(
+                                    turns().hasTellInCommit() ? StoreResult.FAILED : StoreResult.REJECTED, conditions),
+                    registration);
         }
     }
 
@@ -273,8 +288,10 @@ public final class Activation extends EntityMailbox {
             case ADD_TO_REMEMBERED -> shard().tellOwner(new RememberedEntitiesActor.Add(this));
             case CREATE_INSTANCE -> createInstance(subject);
             case RECOVER -> recover(subject);
-            case FINISH_RECOVERY ->
+            case FINISH_RECOVERY -> {
+                resolveFailedWrite(storage.fencedVersion());
                 perform(lifecycle().onRecovered(requireInstance().finishRecovery(), storage.isErased(), conditions));
+            }
             case ANSWER_PROBES -> answerProbes();
             case BECOME_DORMANT -> {
                 requireInstance().endRecovery(SUCCESS);
@@ -284,14 +301,23 @@ public final class Activation extends EntityMailbox {
             case RUN_ON_ACTIVATE -> runOnActivate();
             case PREPARE_FOR_QUERIES -> prepareForQueries(inputOf(subject));
             case END_DORMANCY -> endDormancy();
-            case FAIL_START -> failStart(causeOf(subject));
+            case FAIL_START ->
+                failStart(
+                        causeOf(subject),
+                        storage.unreadableData() == null
+                                ? RequestObstacle.STORE_FAILED
+                                : RequestObstacle.ENTITY_BROKEN);
             case FAIL_START_WITHOUT_LEASE -> tell(new NoLease(requireInstance()));
 
             case RUN_DUE_WORK -> requireInstance().submit(StoredWork.DUE);
             case RETRY_WAKEUP_LATER -> shard().retryWakeupLater(entityId());
-            case COMPLETE_WRITE -> turns().onCommitted(this::endFailureStreak);
+            case COMPLETE_WRITE -> {
+                onWriteCommitted();
+                turns().onCommitted(this::endFailureStreak);
+            }
             case FAIL_REJECTED_WRITE ->
-                throw turns().onWriteFailed(storeName() + " rejected the write", causeOf(subject));
+                throw turns().onWriteFailed(
+                                storeName() + " rejected the write", causeOf(subject), Commit.Failure.FINAL);
             case REFUSE_UNSTARTED_WRITE -> throw turns().onLeaseLostBeforeWrite();
             case LOG_STORE_FAILURE ->
                 LOG.warn(
@@ -299,13 +325,20 @@ public final class Activation extends EntityMailbox {
                         label(),
                         storeName(),
                         causeOf(subject).toString());
-            case FAIL_WRITE -> turns().onWriteFailed(storeName() + " failed the write", causeOf(subject));
+            case FAIL_WRITE ->
+                turns().onWriteFailed(
+                                storeName() + " failed the write",
+                                causeOf(subject),
+                                subject instanceof WakeupEntry.Registered
+                                        ? Commit.Failure.NOT_STARTED
+                                        : Commit.Failure.UNCLEAR);
             case ABANDON_WRITE ->
                 turns().onWriteFailed(
                                 "the entity was stopped during the write",
                                 subject instanceof Throwable cause
                                         ? cause
-                                        : new IllegalStateException("its shard has stopped"));
+                                        : new IllegalStateException("its shard has stopped"),
+                                Commit.Failure.FINAL);
 
             case ERASE_DATA -> storage.erase();
             case WITHDRAW_WAKEUP -> {
@@ -440,13 +473,31 @@ public final class Activation extends EntityMailbox {
         perform(lifecycle().onHandlerFailed(failure.isStoredWork()));
     }
 
-    /** Without a node lease, the tells wait instead, because the outage has probably caused the failure too. */
+    /** Refuses the queued requests of an entity that has stopped, except for those that move or wait. */
     private void refuseQueued(Refusal refusal, @Nullable Throwable cause) {
+        handBackQueued();
         forEachQueued(input -> {
-            if (!input.offerTo(request -> !hasLease() && tryHoldForLease(request))) {
+            if (!input.offerTo(this::tryKeep)) {
                 input.refuse(this, refusal, cause);
             }
         });
+        perform(lifecycle().onQueueRefused(conditions));
+    }
+
+    private boolean tryKeep(RequestDelivery delivery) {
+        RequestObstacle obstacle = lifecycle().obstacle();
+        if (obstacle == RequestObstacle.NO_LEASE) {
+            return tryHoldForLease(delivery);
+        }
+        if (!letsWait(obstacle, delivery)) {
+            return false;
+        }
+        if (!(delivery.replyTo() instanceof ActivationTell)) {
+            stashOrRefuse(new RequestInput(delivery));
+            getOrCreateQueue().stash().markBackedOff();
+            getOrCreateWaitingTells().onStoreFailed();
+        }
+        return true;
     }
 
     private void forEachQueued(Consumer<EntityInput> action) {
@@ -537,14 +588,23 @@ public final class Activation extends EntityMailbox {
     }
 
     private void failStart(Throwable cause) {
+        failStart(cause, RequestObstacle.ENTITY_BROKEN);
+    }
+
+    private void failStart(Throwable cause, RequestObstacle obstacle) {
         shard().unreadableEntities().onStartFailed(entityId(), storage.unreadableData());
         entities().typeContext().environment().onEntityFailed(cause, ReplyTo.IGNORE);
-        if (isOnFailureStreak || cause instanceof NotOwner) {
+        if (obstacle == RequestObstacle.STORE_FAILED && hasTellsAwaitingStore()) {
+            LOG.debug("{} still cannot start: [{}]", label(), cause.toString());
+        } else if (isOnFailureStreak || cause instanceof NotOwner) {
             LOG.warn("{} could not start: [{}]", label(), cause.toString());
         } else { // Log the stack trace only for the first failure of a streak.
             LOG.warn("{} could not start", label(), cause);
         }
-        perform(lifecycle().onStartFailed(cause instanceof NotOwner, conditions), cause);
+        // onActivate may also throw the NotOwner of an entity that it has awaited.
+        boolean isForLackOfLease =
+                cause instanceof NotOwner && (obstacle != RequestObstacle.ENTITY_BROKEN || !hasLease());
+        perform(lifecycle().onStartFailed(isForLackOfLease ? RequestObstacle.NO_LEASE : obstacle, conditions), cause);
     }
 
     /** Queued requests would fail with the recovery, so it continues until they can be handed back. */
@@ -578,7 +638,15 @@ public final class Activation extends EntityMailbox {
     private void tellAfterBackoff(Control command) {
         FailureStreak streak = entities().restartTracker().failureStreak(entityId());
         long nowNanos = platform().nanoTime();
-        tellAfter(Duration.ofNanos(streak.canRestart(nowNanos) ? 1 : streak.restartAtNanos() - nowNanos), command);
+        long delayNanos = streak.canRestart(nowNanos) ? 1 : streak.restartAtNanos() - nowNanos;
+        if (hasTellsAwaitingStore() && streak.count() == 0) { // The restart tracker is full.
+            delayNanos =
+                    entities().typeContext().settings().restartBackoff().most().toNanos();
+        }
+        tellAfter(
+                Duration.ofNanos(
+                        shard().isStopping() ? Math.min(delayNanos, MAX_BACKOFF_WHILE_STOPPING.toNanos()) : delayNanos),
+                command);
     }
 
     private void closeInstance() {
@@ -603,6 +671,9 @@ public final class Activation extends EntityMailbox {
     }
 
     private static Throwable causeOf(@Nullable Object subject) {
+        if (subject instanceof WakeupEntry.Registered registration) {
+            return Objects.requireNonNull(registration.failure());
+        }
         return subject instanceof Report report ? report.causeOrDefault() : (Throwable) Objects.requireNonNull(subject);
     }
 
@@ -697,6 +768,11 @@ public final class Activation extends EntityMailbox {
     @Override
     public void onWaitFor(String otherType, String otherId) {
         awaited = new EntityName(otherType, otherId);
+    }
+
+    @Override
+    public void onRequestSent() {
+        requireInstance().behavior().sideEffects().markActedOutside();
     }
 
     /** Returns the entity that the running code has last waited for, if any. Thread safe. */

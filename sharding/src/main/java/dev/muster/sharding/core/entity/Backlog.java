@@ -160,6 +160,14 @@ final class Backlog {
         isUnblocked = condition;
     }
 
+    /** Keeps a request in its place and returns true, if it is the one that {@link #poll} has returned last. */
+    @SuppressWarnings("ReferenceEquality") // Two tells may be equal.
+    boolean tryPutBack(RequestDelivery delivery) {
+        boolean isRunning = running != null && running.delivery == delivery;
+        running = isRunning ? null : running;
+        return isRunning;
+    }
+
     /** Lets the first request be tried again, because the instance that blocked it is gone. */
     void unblock() {
         isUnblocked = () -> true;

@@ -8,6 +8,7 @@ import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
+import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.EncodedWrite;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -61,6 +62,19 @@ final class Commit {
     private long bytes;
     private int journalEntries;
     private long wakeupMillis = WakeupSchedule.NEVER;
+
+    /** The stored version that the write started from, if a recovery can prove that it is unchanged. */
+    private long versionBefore = EntityStorage.UNKNOWN_VERSION;
+
+    /** What is known about a write that has not committed. */
+    enum Failure {
+        /** It has not reached the store. */
+        NOT_STARTED,
+        /** The store has failed it, and the next recovery shows whether it was stored. */
+        UNCLEAR,
+        /** It must not be repeated. */
+        FINAL
+    }
 
     private enum State {
         OPEN,
@@ -215,6 +229,7 @@ final class Commit {
     void start() {
         assert state != State.STARTED && hasMembers() && (!isErasure() || members.size() == 1) : state;
         state = State.STARTED;
+        versionBefore = instance.storage().fencedVersion();
         if (isErasure()) {
             startErasure(members.get(0).turn());
             return;
@@ -275,9 +290,10 @@ final class Commit {
      * Returns the turns of a group that cannot have had any effect to the head of the stash, in their order.
      *
      * @param mayBeStored whether the write has reached the store
+     * @param failure decides whether the tells that have written return there too
      * @return the other turns, which have to fail
      */
-    List<Turn> abandon(boolean mayBeStored) {
+    List<Turn> abandon(boolean mayBeStored, Failure failure) {
         if (mayBeStored && state == State.STARTED && isErasure()) {
             mailbox.shard().unstoredReplies().onErasureFailed(mailbox.entityId());
         }
@@ -287,7 +303,8 @@ final class Commit {
         List<Turn> failed = new ArrayList<>();
         for (int index = members.size() - 1; index >= 0; index--) {
             Member member = members.get(index);
-            if (member.result() == null || (mayBeStored && member.isWrite())) {
+            boolean hasFailed = member.result() == null || (mayBeStored && member.isWrite());
+            if (hasFailed && !(member.turn() instanceof RequestTurn request && tryRepeat(request, failure))) {
                 failed.add(0, member.turn());
             } else {
                 putBack(member.turn());
@@ -296,9 +313,37 @@ final class Commit {
         return failed;
     }
 
+    private boolean tryRepeat(RequestTurn turn, Failure failure) {
+        return turn.canAwaitStore()
+                && switch (failure) {
+                    case NOT_STARTED -> true;
+                    // A restart for an erasure that has been stored would revive the entity.
+                    case UNCLEAR ->
+                        !isErasure() && hasWriteFence() && mailbox.tryAwaitRecovery(turn.delivery(), versionBefore);
+                    case FINAL -> false;
+                };
+    }
+
+    private boolean hasWriteFence() {
+        return protocol().isDurable()
+                || instance.typeContext()
+                        .features()
+                        .supportsJournalFence(protocol().name());
+    }
+
     private static void putBack(Turn turn) {
         turn.endObservation(Result.REFUSED, null);
         turn.putBack();
+    }
+
+    long writerCount() {
+        return members.stream().filter(Member::isWrite).count();
+    }
+
+    boolean hasTell() {
+        return members.stream()
+                .anyMatch(member -> member.turn() instanceof RequestTurn request
+                        && request.delivery().isTell());
     }
 
     boolean isStarted() {

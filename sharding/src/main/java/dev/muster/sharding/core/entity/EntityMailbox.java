@@ -8,12 +8,13 @@ import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.sharding.core.lifecycle.Phase;
 import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestObstacle;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -43,8 +44,8 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     /** Empty until the first feature is created, and then one for each of the shard's types. */
     private EntityFeature[] features = NO_FEATURES;
 
-    /** The tells whose turn came without a node lease, oldest first. Null if there are none. */
-    private @Nullable List<RequestDelivery> heldTells;
+    /** Null unless the write of a tell has failed, and none has succeeded since. */
+    private @Nullable FailedWrite failedWrite;
 
     EntityMailbox(ShardContext shard, String id) {
         super(shard.entities(), shard.entities().executor(), id);
@@ -79,7 +80,23 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     /** Stays false until the held tells have been released, so that nothing overtakes them. */
     @Override
     public final boolean hasLease() {
-        return heldTells == null && entities().hasLease();
+        return !holdsTellsFor(RequestObstacle.NO_LEASE) && entities().hasLease();
+    }
+
+    @Override
+    final WaitingTells newWaitingTells() {
+        return new WaitingTells(this);
+    }
+
+    private boolean holdsTellsFor(RequestObstacle obstacle) {
+        WaitingTells tells = waitingTellsIfPresent();
+        return tells != null && tells.holdsFor(obstacle);
+    }
+
+    /** Returns whether tells are queued for which the entity keeps trying to reach the store. */
+    public final boolean hasTellsAwaitingStore() {
+        WaitingTells tells = waitingTellsIfPresent();
+        return tells != null && tells.isAwaitingStore();
     }
 
     /** Refuses a request whose turn has come without a node lease, unless it can be held. */
@@ -91,37 +108,59 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Keeps a tell until the node lease returns, because its sender would not learn of a refusal. */
     final boolean tryHoldForLease(RequestDelivery delivery) {
-        if (!delivery.replyTo().isOneWay() || isShardLeaving()) {
+        boolean waits = letsWait(RequestObstacle.NO_LEASE, delivery);
+        if (waits) {
+            getOrCreateWaitingTells().hold(delivery, RequestObstacle.NO_LEASE);
+        }
+        return waits;
+    }
+
+    final boolean letsWait(RequestObstacle obstacle, RequestDelivery delivery) {
+        return (shard.isStopped() ? RequestObstacle.SHARD_STOPPED : obstacle).letsWait(delivery.isTell());
+    }
+
+    /**
+     * Holds a tell that cannot be handled until a rollout is over, or returns any other request to its sender.
+     *
+     * @param isRepeatable whether the attempt has had no effect
+     */
+    final void postponeForRollout(RequestDelivery delivery, RuntimeException reason, boolean isRepeatable) {
+        if (!letsWait(RequestObstacle.ROLLOUT, delivery)
+                || !getOrCreateWaitingTells().tryHoldForRollout(delivery, isRepeatable)) {
+            entities().rejector().rejectForRelease(delivery, reason);
+            return;
+        }
+        entities().rejector().logPostponedTell(delivery, reason);
+        InputQueue queue = queueIfPresent();
+        if (queue != null) {
+            queue.removeIf(this::tryFollowHeldTells);
+        }
+    }
+
+    /** Holds a tell that would otherwise overtake the held tells. Without a lease, it also refuses such an ask. */
+    final boolean tryFollowHeldTells(RequestDelivery delivery) {
+        WaitingTells tells = waitingTellsIfPresent();
+        if (tells == null || tells.heldCount() == 0 || !delivery.isFromCaller()) {
             return false;
         }
-        if (heldTells == null) {
-            heldTells = new ArrayList<>();
-            tellAfter(FeatureInput.NO_LEASE_DELAY, heldTells);
+        if (tells.holdsFor(RequestObstacle.ROLLOUT)
+                && (!delivery.isTell() || delivery.replyTo() instanceof ActivationTell)) {
+            return false;
         }
-        heldTells.add(delivery);
-        onRequestHeld(delivery);
+        if (delivery.isTell()) {
+            tells.follow(delivery);
+        } else {
+            holdOrRefuse(delivery);
+        }
         return true;
     }
 
-    private boolean isShardLeaving() {
-        return shard.handBack() != null || shard.isStopped();
-    }
-
-    /** Holds a tell or refuses an ask that would otherwise overtake the held tells. */
-    final boolean tryFollowHeldTells(RequestDelivery delivery) {
-        if (heldTells != null && delivery.isFromCaller()) {
-            holdOrRefuse(delivery);
-            return true;
-        }
-        return false;
-    }
-
-    /** Lets the requests that are left in the queue follow the held tells, if there are any. */
+    /** Lets the requests that are left in the queue follow the tells that are held for a lease, if there are any. */
     final void holdQueuedTells() {
-        InputQueue left = heldTells == null ? null : removeQueue();
+        InputQueue left = holdsTellsFor(RequestObstacle.NO_LEASE) ? removeQueue() : null;
         if (left != null) {
             left.drain(input -> {
-                if (!input.offerTo(this::tryFollowHeldTells)) {
+                if (!input.offerTo(request -> tryHoldForLease(request) || tryFollowHeldTells(request))) {
                     stashOrRefuse(input);
                 }
             });
@@ -139,39 +178,77 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
      * during a write, because some may be copies that only its outcome can answer.
      */
     final @Nullable Predicate<RequestDelivery> handBackQueued() {
-        Predicate<RequestDelivery> tryHandBack = shard.handBack();
-        if (tryHandBack == null || isWriting()) {
+        Predicate<RequestDelivery> ofShard = shard.handBack();
+        if (ofShard == null || isWriting() || shard.isStopped()) {
             return null;
+        }
+        Predicate<RequestDelivery> tryHandBack = failedWrite != null && failedWrite.isInDoubt()
+                ? delivery -> tryDropInDoubt(delivery, "its shard is stopping") || ofShard.test(delivery)
+                : ofShard;
+        WaitingTells tells = waitingTellsIfPresent();
+        if (tells != null && tells.holdsFor(RequestObstacle.NO_LEASE)) {
+            tells.handBack(tryHandBack);
         }
         InputQueue queue = queueIfPresent();
         if (queue != null) {
             queue.handBack(tryHandBack);
+        }
+        if (tells != null) { // An ask may pass the tells that wait for a rollout, but they may not pass an ask.
+            tells.handBack(tryHandBack);
         }
         return tryHandBack;
     }
 
     /** Makes a request whose turn had come the oldest waiting one again. */
     final void putBack(RequestDelivery delivery) {
-        if (heldTells != null && delivery.replyTo().isOneWay()) {
-            heldTells.add(0, delivery);
-            onRequestHeld(delivery);
+        if (delivery.isTell() && holdsTellsFor(RequestObstacle.NO_LEASE)) {
+            getOrCreateWaitingTells().putBack(delivery);
         } else {
-            getOrCreateQueue().stash().putBack(new RequestInput(delivery));
+            getOrCreateQueue().putBack(delivery);
         }
     }
 
-    /**
-     * Is called before each message. Receives the held tells again if the lease is back or the shard is leaving. Their
-     * list is its own timer message, so the timer of an earlier list is not repeated.
-     */
-    final void releaseHeldTells(Object nextMessage) {
-        List<RequestDelivery> held = heldTells;
-        if (held != null && (isShardLeaving() || entities().hasLease())) {
-            heldTells = null;
-            held.forEach(delivery -> receive(new RequestInput(delivery)));
-            held.clear();
-        } else if (nextMessage == held) {
-            tellAfter(FeatureInput.NO_LEASE_DELAY, nextMessage);
+    /** Records that the write of a tell has failed. Returns whether the tell may be queued again; see {@link FailedWrite}. */
+    final boolean tryAwaitRecovery(RequestDelivery tell, long versionBefore) {
+        if (versionBefore == EntityStorage.UNKNOWN_VERSION) {
+            return false;
+        }
+        if (failedWrite == null || failedWrite.versionBefore() != versionBefore) {
+            failedWrite = new FailedWrite(versionBefore);
+        }
+        return failedWrite.tryAdd(tell);
+    }
+
+    /** Drops the tells of a failed write, unless a recovery has found the version that the write started from. */
+    final void resolveFailedWrite(long storedVersion) {
+        FailedWrite failed = failedWrite;
+        if (failed == null || !failed.isInDoubt()) {
+            return;
+        }
+        if (storedVersion != failed.versionBefore()) {
+            Predicate<RequestDelivery> tryDrop = tell -> tryDropInDoubt(tell, "the stored data has changed");
+            getOrCreateWaitingTells().removeIf(tryDrop);
+            getOrCreateQueue().removeIf(tryDrop);
+        }
+        failed.endDoubt();
+    }
+
+    private boolean tryDropInDoubt(RequestDelivery tell, String circumstance) {
+        boolean isInDoubt = failedWrite != null && failedWrite.tryRemove(tell);
+        if (isInDoubt) {
+            entities()
+                    .rejector()
+                    .dropTell(label() + " does not repeat a failed write that may have been stored, because "
+                            + circumstance);
+        }
+        return isInDoubt;
+    }
+
+    final void onWriteCommitted() {
+        failedWrite = null;
+        WaitingTells tells = waitingTellsIfPresent();
+        if (tells != null) {
+            tells.onWriteCommitted();
         }
     }
 
@@ -223,7 +300,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     @Override
     final boolean canCloseWhenEmpty() {
-        return lifecycle.phase() == Phase.INACTIVE && heldTells == null;
+        return lifecycle.phase() == Phase.INACTIVE && waitingTellsIfPresent() == null;
     }
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */

@@ -122,6 +122,14 @@ final class InputQueue {
         return stash.offer(input);
     }
 
+    /** Makes a request whose turn had come the oldest one again. */
+    void putBack(RequestDelivery delivery) {
+        offeredTo = null;
+        if (backlog == null || !backlog.tryPutBack(delivery)) {
+            stash.putBack(new RequestInput(delivery));
+        }
+    }
+
     /** Keeps a request that has to wait at the head of the backlog. */
     void block(RequestDelivery delivery, WriteBlockedException blocked) {
         if (backlog == null) {

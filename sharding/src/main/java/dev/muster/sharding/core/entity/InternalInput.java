@@ -31,7 +31,7 @@ final class InternalInput extends Mailbox.MessageNode {
             mailbox.shard().recentOutcomes().onQueuePassed(outcome);
             return true;
         }
-        return false;
+        return message instanceof WaitingTells;
     }
 
     @Override

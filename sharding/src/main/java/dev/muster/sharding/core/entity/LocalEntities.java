@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Cancellable;
@@ -60,6 +61,7 @@ public final class LocalEntities {
     private final PassivationPolicy<MailboxRunner> passivation;
     private final Semaphore wakeupPermits = new Semaphore(MAX_CONCURRENT_WAKEUPS);
     private final Queue<StoppingShard> stoppingShards = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger waitingTells = new AtomicInteger();
     private volatile long coarseNanos;
 
     /** A shard whose entities are being passivated, with a live view of those that are left. */
@@ -133,6 +135,17 @@ public final class LocalEntities {
     /** Returns the source of timers and spans for this entity type. */
     public EntityTypeObserver observer() {
         return observer;
+    }
+
+    /** Returns whether any tell to this type waits here for a lease, the store or a rollout. */
+    public boolean hasWaitingTells() {
+        return waitingTells.get() > 0;
+    }
+
+    void addWaitingTells(int change) {
+        if (change != 0) {
+            waitingTells.addAndGet(change);
+        }
     }
 
     LateAsks lateAsks() {

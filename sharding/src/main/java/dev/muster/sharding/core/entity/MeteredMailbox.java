@@ -52,6 +52,9 @@ public abstract class MeteredMailbox extends MailboxRunner {
     /** Null while no message is waiting. */
     private @Nullable InputQueue queue;
 
+    /** Null while no tell waits for a lease, the store or a rollout. */
+    private @Nullable WaitingTells waitingTells;
+
     /** Null until the entity has handled a request while its type was overloaded. */
     private LateAsks.@Nullable ServiceTime serviceTime;
 
@@ -139,20 +142,37 @@ public abstract class MeteredMailbox extends MailboxRunner {
                 : Admission.TOO_LATE;
     }
 
+    /** Returns false if a tell would join waiting ones, and has no room there. Thread safe; may be stale. */
+    public final boolean hasRoomToWait(RequestDelivery tell) {
+        WaitingTells tells = waitingTells;
+        if (tells == null || tells.charge().count() == 0) {
+            return true;
+        }
+        MessageNode top = peek();
+        return waitingRequests() < entities.maxQueuedRequests()
+                && tells.charge()
+                        .hasRoomFor(tell.estimatedBytes() + takenBytes + (top == null ? 0 : top.stackedBytes()));
+    }
+
     /** Returns whether the entity holds less than it could on an otherwise idle node. Thread safe; may be stale. */
     public final boolean isBelowLargestShare() {
         MessageNode top = peek();
         InputQueue waiting = queue;
         long heldBytes =
                 takenBytes + (top == null ? 0 : top.stackedBytes()) + (waiting == null ? 0 : waiting.bytes(true));
-        return heldBytes < entities.budget().limitBytes() / 8 * 3 && waitingRequests() < entities.maxQueuedRequests();
+        WaitingTells tells = waitingTells;
+        return heldBytes + (tells == null ? 0 : tells.heldBytes())
+                        < entities.budget().limitBytes() / 8 * 3
+                && waitingRequests() < entities.maxQueuedRequests();
     }
 
     /** Thread safe; the result may be stale. */
     public final int waitingRequests() {
         MessageNode top = peek();
         InputQueue waiting = queue;
+        WaitingTells tells = waitingTells;
         return takenRequests
+                + (tells == null ? 0 : tells.heldCount())
                 + (top == null ? 0 : top.stackedRequests())
                 + (waiting == null ? 0 : waiting.requestCount(true));
     }
@@ -204,7 +224,11 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     /** Brings the charges up to date with what the runner still holds. */
     final void updateCharge() {
-        int blocks = blocksOf(takenBytes + writeBytes + (queue == null ? 0 : queue.bytes(false)));
+        if (waitingTells != null && !waitingTells.afterMessage()) {
+            waitingTells = null;
+        }
+        boolean isStashWaiting = waitingTells != null && waitingTells.countsStash();
+        int blocks = blocksOf(takenBytes + writeBytes + (queue == null || isStashWaiting ? 0 : queue.bytes(false)));
         if (blocks != chargedBlocks) {
             chargeBlocks(blocks - chargedBlocks);
             chargedBlocks = blocks;
@@ -247,6 +271,19 @@ public abstract class MeteredMailbox extends MailboxRunner {
             entities.budget().charge(MemoryUse.QUEUED, blocks << BLOCK_BITS);
         }
     }
+
+    final @Nullable WaitingTells waitingTellsIfPresent() {
+        return waitingTells;
+    }
+
+    final WaitingTells getOrCreateWaitingTells() {
+        if (waitingTells == null) {
+            waitingTells = newWaitingTells();
+        }
+        return waitingTells;
+    }
+
+    abstract WaitingTells newWaitingTells();
 
     final @Nullable InputQueue queueIfPresent() {
         return queue;

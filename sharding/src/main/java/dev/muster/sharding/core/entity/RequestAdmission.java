@@ -78,7 +78,7 @@ public final class RequestAdmission {
         }
         Object request = delivery.request() instanceof EncodedValue encoded
                         && !(delivery.key() instanceof WatchKey && encoded.equals(WatchKey.NO_QUERY))
-                ? decodeOrReject(delivery, encoded)
+                ? decodeOrReject(delivery, encoded, instance.mailbox())
                 : delivery.request();
         if (request == null) {
             return;
@@ -228,29 +228,35 @@ public final class RequestAdmission {
         delivery.replyTo().fail(ReplyStatus.OVERLOADED, reason);
     }
 
-    private @Nullable Object decodeOrReject(RequestDelivery delivery, EncodedValue encoded) {
+    private @Nullable Object decodeOrReject(RequestDelivery delivery, EncodedValue encoded, EntityMailbox mailbox) {
         try {
             return typeContext.protocol().decodeRequest(encoded);
         } catch (ReleaseMismatchException unknown) {
-            RequestRejector.rejectUntilRolloutEnds(delivery, unknown);
+            mailbox.postponeForRollout(delivery, unknown, true);
         } catch (UnserializableMessage malformed) {
             // The request passed the validation of another release, which may be able to handle it.
             if (typeContext.rollout().isInProgress()) {
-                RequestRejector.rejectUntilRolloutEnds(
-                        delivery, new ReleaseMismatchException(RequestRejector.describeFailure(malformed), malformed));
+                mailbox.postponeForRollout(
+                        delivery,
+                        new ReleaseMismatchException(RequestRejector.describeFailure(malformed), malformed),
+                        true);
             } else {
-                counters.unserializableMessages.increment();
-                delivery.replyTo().fail(ReplyStatus.UNSERIALIZABLE, RequestRejector.describeFailure(malformed));
+                rejectUndecodable(delivery, RequestRejector.describeFailure(malformed));
             }
         } catch (Throwable thrown) { // A request's constructor and an upcast are user code.
-            counters.unserializableMessages.increment();
-            delivery.replyTo()
-                    .fail(
-                            ReplyStatus.UNSERIALIZABLE,
-                            delivery.label() + " failed to decode the request: "
-                                    + RequestRejector.describeFailure(thrown));
+            rejectUndecodable(
+                    delivery,
+                    delivery.label() + " failed to decode the request: " + RequestRejector.describeFailure(thrown));
         }
         return null;
+    }
+
+    private void rejectUndecodable(RequestDelivery delivery, String text) {
+        counters.unserializableMessages.increment();
+        if (delivery.isTell()) {
+            rejector.dropTell(delivery.label() + " cannot decode it");
+        }
+        delivery.replyTo().fail(ReplyStatus.UNSERIALIZABLE, text);
     }
 
     /**

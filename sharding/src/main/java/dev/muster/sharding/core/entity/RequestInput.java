@@ -6,6 +6,7 @@ import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestObstacle;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
 import java.util.Objects;
@@ -59,11 +60,14 @@ final class RequestInput extends Mailbox.MessageNode {
     @Override
     public boolean tryEndOnArrival(EntityMailbox mailbox) {
         mailbox.onRequestReceived(delivery);
-        if (mailbox.shard().recentOutcomes().tryAnswer(delivery) || mailbox.tryFollowHeldTells(delivery)) {
+        if (mailbox.shard().recentOutcomes().tryAnswer(delivery)) {
             return true;
         }
         Predicate<RequestDelivery> tryHandBack = mailbox.handBackQueued();
-        return tryHandBack != null && tryHandBack.test(delivery);
+        if (tryHandBack != null && tryHandBack.test(delivery)) {
+            return true;
+        }
+        return mailbox.tryFollowHeldTells(delivery);
     }
 
     @Override
@@ -152,8 +156,9 @@ final class RequestInput extends Mailbox.MessageNode {
 
     private void refuseDuringBackoff(EntityMailbox mailbox) {
         LocalEntities entities = mailbox.entities();
-        if (isAwaited()
-                || !entities.restartTracker().failureStreak(mailbox.entityId()).keepsTells()) {
+        boolean mayRecover = mailbox.hasTellsAwaitingStore()
+                || entities.restartTracker().failureStreak(mailbox.entityId()).keepsTells();
+        if (!mailbox.letsWait(mayRecover ? RequestObstacle.RESTART_BACKOFF : RequestObstacle.ENTITY_BROKEN, delivery)) {
             entities.rejector().rejectDuringBackoff(delivery);
         } else if (!(delivery.replyTo() instanceof ActivationTell)) {
             mailbox.stashOrRefuse(this);

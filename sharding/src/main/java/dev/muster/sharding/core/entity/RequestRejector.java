@@ -29,18 +29,33 @@ public final class RequestRejector {
     private final RestartTracker restartTracker;
     private final Platform platform;
     private final AtomicLong nextDropLogNanos;
+    private final AtomicLong nextWaitLogNanos;
 
     RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform) {
         this.platform = platform;
         this.nextDropLogNanos = new AtomicLong(platform.nanoTime());
+        this.nextWaitLogNanos = new AtomicLong(platform.nanoTime());
         this.counters = counters;
         this.restartTracker = restartTracker;
     }
 
-    /** Rejects a request that cannot be handled until a rollout is over. */
-    static void rejectUntilRolloutEnds(RequestDelivery delivery, RuntimeException reason) {
-        String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
-        delivery.replyTo().requestRetry(delivery, text + "; probably a new release is being rolled out");
+    /** Rejects a request that some release cannot read, or whose result it could not. */
+    void rejectForRelease(RequestDelivery delivery, RuntimeException reason) {
+        if (delivery.isTell()) {
+            dropTell(delivery.label() + " cannot do this, and no rollout is in progress: " + reason.getMessage());
+        } else {
+            String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
+            delivery.replyTo().requestRetry(delivery, text + "; probably a new release is being rolled out");
+        }
+    }
+
+    void logPostponedTell(RequestDelivery tell, RuntimeException reason) {
+        if (isLogDue(nextWaitLogNanos)) {
+            LOG.info(
+                    "Tells to {} wait for the end of a rollout (logged at most once a minute for each type): [{}]",
+                    tell.label(),
+                    reason.getMessage());
+        }
     }
 
     /** Fails a request that leaves the {@link Backlog} unhandled. */
@@ -49,18 +64,26 @@ public final class RequestRejector {
             delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
             return;
         }
+        dropTell(text);
+    }
+
+    /** Counts and logs the loss of an accepted tell. */
+    void dropTell(String text) {
         counters.undeliveredRequests.increment();
         logDroppedTell(text);
     }
 
     /** Nobody else learns that a tell has failed. */
     void logDroppedTell(String text) {
-        long nowNanos = platform.nanoTime();
-        long nextNanos = nextDropLogNanos.get();
-        if (nowNanos - nextNanos >= 0
-                && nextDropLogNanos.compareAndSet(nextNanos, nowNanos + DROP_LOG_INTERVAL_NANOS)) {
+        if (isLogDue(nextDropLogNanos)) {
             LOG.warn("Dropped a tell; further drops within a minute are only counted: [{}]", text);
         }
+    }
+
+    private boolean isLogDue(AtomicLong nextLogNanos) {
+        long nowNanos = platform.nanoTime();
+        long nextNanos = nextLogNanos.get();
+        return nowNanos - nextNanos >= 0 && nextLogNanos.compareAndSet(nextNanos, nowNanos + DROP_LOG_INTERVAL_NANOS);
     }
 
     /** Rejects a request to an active entity because its node has no lease. */
@@ -137,6 +160,8 @@ public final class RequestRejector {
             case ENTITY_FULL -> "has " + waitingRequests + " requests waiting";
             case QUEUES_FULL -> "is on a node whose memory budget has no room for this request";
             case ACTIVATIONS_FULL -> "is on a node that is activating too many entities";
+            case ENTITY_STALLED, TYPE_STALLED ->
+                "has no room for more tells that wait for a lease, the store or a rollout";
             case TOO_LATE -> "is overloaded, and would not get to this request within its timeout";
             case ACCEPTED -> throw new AssertionError("an accepted request was refused");
         };

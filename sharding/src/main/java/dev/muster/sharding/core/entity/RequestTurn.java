@@ -11,6 +11,7 @@ import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -19,6 +20,7 @@ import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,11 @@ public final class RequestTurn extends Turn {
 
     /** Whether the entity's check has refused this caller, which says nothing about others with the same key. */
     private boolean isRefused;
+
+    /** Whether the handler has started work that discarding its outputs would not undo. */
+    private boolean hasActedOutside;
+
+    private boolean hasSentRequest;
 
     RequestTurn(EntityInstance instance, RequestDelivery delivery, Class<?> requestType) {
         super(instance, delivery);
@@ -131,7 +138,35 @@ public final class RequestTurn extends Turn {
         }
     }
 
+    /** Returns whether the handler has started a pipe or sent a request, which a second run would repeat. */
+    public boolean hasStartedWork() {
+        return hasActedOutside
+                || hasSentRequest
+                || (outputs().size() > 1 && outputs().stream().anyMatch(BehaviorOutput.Pipe.class::isInstance));
+    }
+
+    /** Returns whether this is a tell whose handler may run again if its write has had no effect. */
+    boolean canAwaitStore() {
+        return !(replyTo() instanceof ActivationTell)
+                && instance()
+                        .mailbox()
+                        .letsWait(
+                                isRepeatable() ? RequestObstacle.STORE_FAILED : RequestObstacle.OUTCOME_UNKNOWN,
+                                delivery);
+    }
+
+    private boolean isRepeatable() {
+        return !hasActedOutside && !instance().behavior().sideEffects().usesReplicatedData();
+    }
+
     private List<BehaviorOutput> receive(Object request) {
+        List<BehaviorOutput> result = callHandler(request);
+        hasActedOutside = instance().behavior().sideEffects().hasActedOutside();
+        hasSentRequest = instance().behavior().sideEffects().hasSentRequest();
+        return result;
+    }
+
+    private List<BehaviorOutput> callHandler(Object request) {
         EntityBehavior behavior = instance().behavior();
         if (delivery.key() == null) {
             return instance().turns().isCollecting()
@@ -196,11 +231,11 @@ public final class RequestTurn extends Turn {
 
     @Override
     protected void onWriteFailed(String description, Throwable cause) {
-        delivery.replyTo()
-                .fail(
-                        ReplyStatus.WRITE_FAILED,
-                        instance().mailbox().label() + ": " + description + ": "
-                                + RequestRejector.describeFailure(cause));
+        String text = delivery.label() + ": " + description + ": " + RequestRejector.describeFailure(cause);
+        if (delivery.isTell()) {
+            instance().mailbox().entities().rejector().dropTell(text);
+        }
+        delivery.replyTo().fail(ReplyStatus.WRITE_FAILED, text);
     }
 
     @Override
@@ -236,7 +271,7 @@ public final class RequestTurn extends Turn {
     @Override
     protected void retryLater(RuntimeException reason) {
         if (!(reason instanceof WriteBlockedException blocked)) {
-            RequestRejector.rejectUntilRolloutEnds(delivery, reason);
+            instance().mailbox().postponeForRollout(delivery, reason, isRepeatable());
             return;
         }
         String text = delivery.label() + " cannot do this yet: " + blocked.getMessage();

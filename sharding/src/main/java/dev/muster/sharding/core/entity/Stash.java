@@ -105,6 +105,10 @@ final class Stash {
         return requestCount;
     }
 
+    int tellCount() {
+        return requestCount - askCount - pollCount;
+    }
+
     /** Notes that the stashed requests are waiting for a restart backoff. */
     void markBackedOff() {
         backedOffCount = requestCount;

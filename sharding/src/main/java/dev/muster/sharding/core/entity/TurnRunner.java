@@ -194,6 +194,10 @@ final class TurnRunner {
         return commit != null && input != null && commit.accepts(input);
     }
 
+    boolean hasTellInCommit() {
+        return commit != null && commit.hasTell();
+    }
+
     /** Returns whether turns are waiting for their group to be complete. */
     boolean isCollecting() {
         return commit != null && !commit.isStarted() && !commit.isEmpty();
@@ -214,7 +218,7 @@ final class TurnRunner {
             try {
                 group.start();
             } catch (Throwable thrown) {
-                throw onWriteFailed("the write could not be started", thrown);
+                throw onWriteFailed("the write could not be started", thrown, Commit.Failure.FINAL);
             }
         }
     }
@@ -263,9 +267,9 @@ final class TurnRunner {
     }
 
     /** Fails the turns whose write may have reached the store, and returns the failure with which to restart. */
-    EntityFailure onWriteFailed(String description, Throwable cause) {
-        return abandonCommit(true, cause, turn -> {
-            mailbox.entities().counters().failedWrites.increment();
+    EntityFailure onWriteFailed(String description, Throwable cause, Commit.Failure kind) {
+        mailbox.entities().counters().failedWrites.add(commit == null ? 0 : commit.writerCount());
+        return abandonCommit(true, kind, cause, turn -> {
             end(turn, Result.FAILED, cause);
             turn.onFailed(cause);
             turn.onWriteFailed(description, cause);
@@ -276,16 +280,18 @@ final class TurnRunner {
     EntityFailure onLeaseLostBeforeWrite() {
         return abandonCommit(
                 false,
+                Commit.Failure.NOT_STARTED,
                 new IllegalStateException("its node lost its lease before a write"),
                 turn -> refuseWithoutLease(turn, "the write was not started"));
     }
 
-    private EntityFailure abandonCommit(boolean mayBeStored, Throwable cause, Consumer<Turn> fail) {
+    private EntityFailure abandonCommit(
+            boolean mayBeStored, Commit.Failure kind, Throwable cause, Consumer<Turn> fail) {
         Commit abandoned = commit;
         commit = null;
         boolean isStoredWork = abandoned != null && abandoned.isStoredWork();
         if (abandoned != null) {
-            abandoned.abandon(mayBeStored).forEach(fail);
+            abandoned.abandon(mayBeStored, kind).forEach(fail);
         }
         return new EntityFailure(mailbox, cause, isStoredWork);
     }
@@ -323,7 +329,7 @@ final class TurnRunner {
     /** Ends the turns that are still open, because the instance is stopping. */
     void close() {
         if (commit != null) {
-            commit.abandon(false).forEach(turn -> turn.endObservation(Result.FAILED, null));
+            commit.abandon(false, Commit.Failure.FINAL).forEach(turn -> turn.endObservation(Result.FAILED, null));
         }
         Turn reviving = held == null ? null : held.reviving();
         if (reviving != null) {

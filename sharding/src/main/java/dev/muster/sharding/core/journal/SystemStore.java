@@ -127,6 +127,11 @@ public final class SystemStore implements Extension {
         return replayMemory;
     }
 
+    /** Returns whether a recovery is known to lock out the writes that are in flight, which a plugin need not do. */
+    public boolean hasFences() {
+        return !(store instanceof PluginStore);
+    }
+
     boolean isSnapshotOptional() {
         return store instanceof PluginStore plugins && plugins.isSnapshotOptional();
     }

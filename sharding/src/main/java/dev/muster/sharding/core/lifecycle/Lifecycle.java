@@ -5,6 +5,7 @@ import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.lifecycle.Input.OwnWork;
 import dev.muster.sharding.core.lifecycle.Input.Poll;
 import dev.muster.sharding.core.lifecycle.Input.Request;
+import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -32,7 +33,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only remembered entities pass through REGISTERING and UNREGISTERING, and through MARKING before ERASING. Inputs
  * are handled only in ACTIVE. They are stashed while the entity waits for a store. BACKING_OFF refuses all but tells,
- * whose senders would not learn of it. A write that the store rejects restarts the entity, like a failed handler.
+ * whose senders would not learn of it. For the same reason, tells stay queued if the store fails, and the entity backs
+ * off and restarts for them; see {@link RequestObstacle}.
+ * A write that the store rejects restarts the entity, like a failed handler.
  * Without a node lease, an entity neither takes the journal fence nor runs
  * {@code onActivate}, because it may be active on another node. A remembered entity then refuses requests in
  * AWAITING_LEASE, which does not count as a failure. It checks the lease periodically and for each request.
@@ -65,6 +68,8 @@ public final class Lifecycle {
     private Phase phase = Phase.INACTIVE;
     private Purpose purpose = Purpose.SERVE;
     private Instance instance = Instance.NONE;
+
+    private RequestObstacle obstacle = RequestObstacle.SHARD_STOPPED;
 
     /** A passivation that is waiting for a write or for the queued messages. */
     private @Nullable Control pendingPassivation;
@@ -114,6 +119,11 @@ public final class Lifecycle {
 
     public Phase phase() {
         return phase;
+    }
+
+    /** Returns why the entity has last stopped without handling its queue. */
+    public RequestObstacle obstacle() {
+        return obstacle;
     }
 
     /** Returns whether an input is waiting for its write or erasure. */
@@ -414,17 +424,26 @@ public final class Lifecycle {
         return isInUse ? checkDormancyLater() : passivateDormant();
     }
 
-    /** Ends a failed start. A remembered entity retries by itself; any other retries on its next request. */
-    public List<Output> onStartFailed(boolean isForLackOfLease, Conditions conditions) {
+    /** Ends a failed start. An entity retries by itself if it is remembered or keeps tells, and otherwise on its next request. */
+    public List<Output> onStartFailed(RequestObstacle cause, Conditions conditions) {
+        boolean hasLease = conditions.hasLease();
+        obstacle = hasLease ? cause : RequestObstacle.NO_LEASE;
         purpose = hasCommands(conditions) ? Purpose.SERVE : purpose;
         // A missing lease is not the entity's failure, so it causes no backoff. It may also be why the list of
         // remembered entities has failed. With a lease, only the backoff paces the retries of a remembered entity.
-        boolean isFailure = shouldBeRemembered(conditions) ? conditions.hasLease() : !isForLackOfLease;
+        boolean isFailure = shouldBeRemembered(conditions) ? hasLease : cause != RequestObstacle.NO_LEASE;
         // Refused requests must not bring an erased entity back. If the entity is listed, the list activates it.
         purpose = phase == Phase.REGISTERING && isRegisteringForRequests ? Purpose.PROBE : purpose;
         isRegisteringForRequests = false;
         List<Output> stop = isFailure ? deactivateAfterFailure(conditions) : deactivateWithoutLease(conditions);
         return concat(stop, List.of(Output.REFUSE_QUEUED_AS_START_FAILED));
+    }
+
+    /** Arranges the next start for the tells that have stayed in the queue. Only the timer paces it, even in a stopping shard. */
+    public List<Output> onQueueRefused(Conditions conditions) {
+        return phase == Phase.INACTIVE && obstacle.letsWait(true) && conditions.hasQueuedRequests()
+                ? backOff(false)
+                : NONE;
     }
 
     private List<Output> deactivateWithoutLease(Conditions conditions) {
@@ -566,6 +585,7 @@ public final class Lifecycle {
 
     /** The stored state is unknown, and this node may no longer be the owner. */
     private List<Output> stopAfterStoreFailure(Conditions conditions) {
+        obstacle = conditions.hasLease() ? RequestObstacle.STORE_FAILED : RequestObstacle.NO_LEASE;
         List<Output> failure =
                 isWriting() ? List.of(Output.LOG_STORE_FAILURE, Output.FAIL_WRITE) : List.of(Output.LOG_STORE_FAILURE);
         return concat(concat(failure, deactivateAfterFailure(conditions)), List.of(Output.REFUSE_QUEUED_AS_STOPPED));
@@ -578,6 +598,7 @@ public final class Lifecycle {
 
     /** Stops the entity at once, failing any write in progress and all queued requests. */
     public List<Output> abort() {
+        obstacle = RequestObstacle.SHARD_STOPPED;
         List<Output> write = isWriting() ? List.of(Output.ABANDON_WRITE) : NONE;
         return concat(concat(write, deactivate()), List.of(Output.REFUSE_QUEUED_AS_STOPPED));
     }

@@ -25,7 +25,9 @@ public enum Output {
 
     // For the stash and the backlog.
 
+    /** Keeps the tells that {@link Lifecycle#obstacle} lets wait; then {@link Lifecycle#onQueueRefused}. */
     REFUSE_QUEUED_AS_START_FAILED,
+    /** The same, with another text for the callers. */
     REFUSE_QUEUED_AS_STOPPED,
     /** Passes each of them to {@link Lifecycle#receive} again. */
     REFUSE_QUEUED_DURING_BACKOFF,

@@ -7,10 +7,13 @@ import dev.muster.sharding.core.behavior.BehaviorOutput.Erase;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Pipe;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Repeat;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Schedule;
+import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.entity.EntityFeature;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.FeatureInput;
+import dev.muster.sharding.core.entity.RequestTurn;
+import dev.muster.sharding.core.entity.ShardContext;
 import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
@@ -47,6 +50,12 @@ public final class PipesAndTimers implements EntityFeature {
     private @Nullable RunningTimers timers;
     private @Nullable ParkedCalls calls;
     private boolean hasStartedParkedPipe;
+
+    /** The instance's behavior, once it has started a pipe that a move would lose. */
+    private @Nullable EntityBehavior pipeOwner;
+
+    /** For how long the shard had been stopping when a request last started a pipe. */
+    private long lastRequestPipeNanos;
 
     /** Whether {@code onActivate} has started a timer, whose handler may restart the pipes of an earlier instance. */
     private boolean mayRestartByTimer;
@@ -95,6 +104,12 @@ public final class PipesAndTimers implements EntityFeature {
             mayRestartByTimer = false;
             mayRestartByTell = false;
             firstValidInstance = Math.max(firstValidInstance, currentInstance);
+        }
+        if (!turn.instance().behavior().resumesOwnWork()) {
+            pipeOwner = turn.instance().behavior();
+        }
+        if (turn instanceof RequestTurn && mailbox.shard().isStopping()) {
+            lastRequestPipeNanos = mailbox.shard().stoppingForNanos();
         }
         boolean isDeferring = turn.effect() instanceof BehaviorOutput.DeferReply;
         Duration resendInterval = null;
@@ -178,9 +193,24 @@ public final class PipesAndTimers implements EntityFeature {
         return calls != null && calls.isAnyRunning();
     }
 
-    /** Passivation would end the timers. */
+    /**
+     * The wait is short, because it holds up the whole shard. Only a request extends it, so an endless chain of pipes cannot.
+     * Thread safe; the result may be stale.
+     */
+    private boolean shouldAwaitPipe() {
+        EntityBehavior behavior = pipeOwner;
+        return behavior != null
+                && behavior.hasPendingPipes()
+                && mailbox.shard().isStopping()
+                && mailbox.shard().stoppingForNanos() - lastRequestPipeNanos < ShardContext.HAND_OFF_GRACE_NANOS;
+    }
+
+    /** Passivation would end the timers, and lose the results of the pipes. */
     @Override
     public boolean needs(Need need) {
+        if (need == Need.HAND_OFF_DELAY) {
+            return shouldAwaitPipe();
+        }
         RunningTimers running = timers;
         return need == Need.RECENT_USE && running != null && !running.isEmpty();
     }
@@ -193,6 +223,7 @@ public final class PipesAndTimers implements EntityFeature {
         currentInstance++;
         timers = null;
         calls = null;
+        pipeOwner = null;
         hasStartedParkedPipe = false;
         mayRestartByTimer = false;
         mayRestartByTell = false;

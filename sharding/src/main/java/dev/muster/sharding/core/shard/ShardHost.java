@@ -21,6 +21,8 @@ import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.WaitingTellCharge;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -145,6 +147,10 @@ public final class ShardHost {
      * @param activation the result of {@link #findOpenActivation}
      */
     public Admission admit(RequestDelivery delivery, @Nullable Activation activation) {
+        Admission toWait = admitToWait(delivery, activation);
+        if (toWait != Admission.ACCEPTED) {
+            return toWait;
+        }
         Admission admission = activation == null ? admitActivation(delivery) : activation.admit(delivery);
         // An outcome is kept only briefly. If its copy were refused until then, the handler would run again.
         return admission != Admission.ACCEPTED && shard.recentOutcomes().hasOutcomeFor(delivery)
@@ -152,9 +158,21 @@ public final class ShardHost {
                 : admission;
     }
 
+    /** Whether a tell has to wait shows only in its turn, so a type with waiting tells needs room for any tell. */
+    private Admission admitToWait(RequestDelivery delivery, @Nullable Activation activation) {
+        if (!delivery.isTell() || !entities.hasWaitingTells()) {
+            return Admission.ACCEPTED;
+        }
+        if (WaitingTellCharge.room(entities.budget()) <= 0) {
+            return Admission.TYPE_STALLED;
+        }
+        return activation == null || activation.hasRoomToWait(delivery) ? Admission.ACCEPTED : Admission.ENTITY_STALLED;
+    }
+
     /** Returns whether a handler's tell that was not admitted may be queued anyway. */
     public boolean mayOverdraw(RequestDelivery delivery, @Nullable Activation activation) {
         return entities.budget().mayOverdraw(delivery.estimatedBytes())
+                && (!entities.hasWaitingTells() || WaitingTellCharge.mayOverdraw(entities.budget()))
                 && (activation == null || activation.isBelowLargestShare());
     }
 
@@ -179,6 +197,8 @@ public final class ShardHost {
         int waitingRequests = activation == null ? 0 : activation.waitingRequests();
         if (admission == Admission.TOO_LATE) {
             entities.counters().refusedLateAsks.increment();
+        } else if (admission.isStalled()) {
+            entities.budget().recordRefusal(MemoryUse.WAITING_TELLS);
         } else if (waitingRequests < entities.maxQueuedRequests()) {
             entities.budget()
                     .recordRefusal(admission == Admission.ACTIVATIONS_FULL ? MemoryUse.ACTIVATIONS : MemoryUse.QUEUED);

@@ -22,6 +22,8 @@ public interface EntityStorage {
     /** The storage of entities that are not persistent. */
     EntityStorage NONE = new EntityStorage() {};
 
+    long UNKNOWN_VERSION = -1;
+
     /** The entity that this storage belongs to, and that receives its results. Thread safe. */
     interface Client extends RunningEntity {
         /** Returns whether the node has a lease, without which the entity must not take a fence. */
@@ -89,6 +91,14 @@ public interface EntityStorage {
     /** Returns the highest sequence number of an event-sourced entity that is not writing. */
     default long lastSequenceNr() {
         return 0;
+    }
+
+    /**
+     * Returns a number that every write and erasure changes, for an entity that is not writing. It is {@link #UNKNOWN_VERSION}
+     * if there is none, or if a failed write could still be stored after the next recovery.
+     */
+    default long fencedVersion() {
+        return UNKNOWN_VERSION;
     }
 
     /** Returns whether the recovery has found that the entity was erased, and has stored nothing since. */

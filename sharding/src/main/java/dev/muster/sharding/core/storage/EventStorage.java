@@ -71,6 +71,11 @@ final class EventStorage implements EntityStorage {
     }
 
     @Override
+    public long fencedVersion() {
+        return store.hasFences() ? lastSequenceNr : UNKNOWN_VERSION;
+    }
+
+    @Override
     public boolean isErased() {
         return lastSequenceNr > 0 && lastSequenceNr == erasedAtNr();
     }

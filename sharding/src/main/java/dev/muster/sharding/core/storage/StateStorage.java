@@ -74,6 +74,12 @@ final class StateStorage implements EntityStorage {
         return "the state store";
     }
 
+    /** A patch leaves the revision unchanged. */
+    @Override
+    public long fencedVersion() {
+        return system.hasFences() && activeLog() == null ? revision : UNKNOWN_VERSION;
+    }
+
     @Override
     public boolean isErased() {
         return isErased;

@@ -28,6 +28,7 @@ public final class RolloutGuard {
     private final NarrowerReaders narrowerReaders = new NarrowerReaders();
     private final CompletableFuture<Void> firstCall = new CompletableFuture<>();
     private volatile State state = NO_ROLLOUT;
+    private volatile boolean hasOtherMembers;
     private volatile List<OtherRelease> otherReleases = List.of();
     private volatile ComponentHistory history = ComponentHistory.EMPTY;
 
@@ -71,6 +72,16 @@ public final class RolloutGuard {
 
     public NarrowerReaders narrowerReaders() {
         return narrowerReaders;
+    }
+
+    /** Returns whether another release serves or restricts what is stored. Unlike {@link #isInProgress}, a rollback ends it at once. */
+    public boolean isWaitingForOtherRelease() {
+        return hasOtherMembers || !isUnrestricted() || hasOtherReleases();
+    }
+
+    /** Sets whether a member runs another release. Without a store, its schemas are never known. */
+    public void setHasOtherMembers(boolean isAnyMember) {
+        hasOtherMembers = isAnyMember;
     }
 
     private boolean isUnrestricted() {

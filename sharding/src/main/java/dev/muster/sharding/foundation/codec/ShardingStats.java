@@ -36,13 +36,19 @@ public final class ShardingStats implements Extension {
     /** Gauge of the outbox messages of active entities that have no reply yet. */
     public final LongAdder unansweredMessages = new LongAdder();
 
+    /** Gauges of the accepted tells that cannot run now, by their reason. */
+    public final LongAdder tellsAwaitingLease = new LongAdder();
+
+    public final LongAdder tellsAwaitingStore = new LongAdder();
+    public final LongAdder tellsAwaitingRollout = new LongAdder();
+
     /** Requests that arrived at a node that no longer hosted their shard. */
     public final LongAdder misroutedRequests = new LongAdder();
     /** Requests that were rejected because this node had no valid lease. */
     public final LongAdder fencedRequests = new LongAdder();
     /**
      * Requests that never reached their entity, because it failed and stopped, because a region dropped them, or
-     * because they were one-way requests that the receiving release did not support in time.
+     * because they were tells that were lost with their write or their release.
      */
     public final LongAdder undeliveredRequests = new LongAdder();
     /** Asks that timed out. */

@@ -11,6 +11,8 @@ public enum MemoryUse {
      * that they wait for.
      */
     BLOCKED,
+    /** Tells that wait for a lease, the store or a rollout, which can take minutes. */
+    WAITING_TELLS,
     /** Entities that are being activated. */
     ACTIVATIONS,
     /** Stored events that have been read and not yet applied or consumed. */

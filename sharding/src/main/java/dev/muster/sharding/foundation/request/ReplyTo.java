@@ -37,8 +37,8 @@ public interface ReplyTo {
     void fail(ReplyStatus status, String reason);
 
     /**
-     * Reports that the request cannot be completed yet. The sending node retries it for a limited time, even if it is a
-     * tell. The request counts as not applied, unless the reason comes from {@link FailureCodec#returnText}.
+     * Reports that the request cannot be completed yet. The sending node retries an ask for a limited time.
+     * The request counts as not applied, unless the reason comes from {@link FailureCodec#returnText}.
      */
     void requestRetry(RequestDelivery request, String reason);
 

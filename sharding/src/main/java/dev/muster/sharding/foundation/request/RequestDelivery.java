@@ -130,6 +130,10 @@ public record RequestDelivery(
                         entityType, entityId, request, replyTo, key, trace, payloadBytes, context, purpose, newSender);
     }
 
+    public boolean isTell() {
+        return replyTo.isOneWay();
+    }
+
     public boolean isQuery() {
         return purpose == Purpose.QUERY;
     }

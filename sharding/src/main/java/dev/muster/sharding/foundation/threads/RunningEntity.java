@@ -22,4 +22,7 @@ public interface RunningEntity {
 
     /** Is called before the entity's thread blocks for the reply of another entity. */
     default void onWaitFor(String otherType, String otherId) {}
+
+    /** Is called when the entity's code sends a request that does not wait for the code to succeed. */
+    default void onRequestSent() {}
 }

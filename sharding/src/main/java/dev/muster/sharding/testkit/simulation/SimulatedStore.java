@@ -36,6 +36,7 @@ public final class SimulatedStore {
     private final List<Consumer<String>> journalListeners = new ArrayList<>();
     private final List<ChangeListener> changeListeners = new ArrayList<>();
     private final InMemoryStore memory;
+    private boolean isDown;
 
     /** Is told of each committed event, state and erasure, with the entity's new sequence number or revision. */
     public interface ChangeListener {
@@ -53,6 +54,11 @@ public final class SimulatedStore {
         this.cluster = cluster;
         this.serializer = serializer;
         this.memory = new InMemoryStore(cluster.scheduler()::now, new TracedConflicts());
+    }
+
+    /** Starts or ends an outage, in which every operation fails without an effect. */
+    public void setDown(boolean isOutage) {
+        isDown = isOutage;
     }
 
     /** Plants the fault "no fence check", in order to test a checker. */
@@ -198,7 +204,7 @@ public final class SimulatedStore {
     private <T> T execute(
             Access access, String persistenceId, String participant, Supplier<CompletableFuture<T>> operation) {
         FaultInjector faults = cluster.faults();
-        if (faults.strikes(InjectedFault.STORE_FAILURE, persistenceId)) {
+        if (isDown || faults.strikes(InjectedFault.STORE_FAILURE, persistenceId)) {
             cluster.trace().addFault(participant, () -> access == Access.READ ? "a read fails" : "a write fails");
             throw injectedFailure("the store is unavailable");
         }

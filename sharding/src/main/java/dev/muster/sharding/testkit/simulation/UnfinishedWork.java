@@ -135,6 +135,9 @@ public final class UnfinishedWork {
                 descriptions.add("a shard of " + node.name() + " is being handed off");
             }
             for (Activation activation : shard.activations()) {
+                if (activation.hasTellsAwaitingStore()) {
+                    descriptions.add(activation.label() + " has tells that wait for the store");
+                }
                 EntityBehavior behavior = activation.currentBehavior();
                 if (behavior != null
                         && behavior.hasPendingPipes()

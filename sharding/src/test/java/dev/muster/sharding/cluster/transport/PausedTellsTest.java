@@ -204,6 +204,30 @@ class PausedTellsTest {
     }
 
     @Test
+    void stalled_entities_pause_no_tells_however_many_they_are() {
+        PauseTracker tracker = new PauseTracker(sample -> Admission.ENTITY_STALLED, use -> true);
+        EntityKey last = EntityKey.of(tell("e" + Pauses.MAX_ENTITIES, 1).delivery());
+
+        IntStream.rangeClosed(0, Pauses.MAX_ENTITIES)
+                .forEach(number -> tracker.onExcessTell(tell("e" + number, 1).delivery(), Admission.ENTITY_STALLED));
+
+        assertThat(tracker.pauses().isStalled(last)).isTrue();
+        assertThat(tracker.pauses().covers(last)).isFalse();
+        assertThat(tracker.pauses().isStalled(new EntityKey("Other", "e1"))).isFalse();
+    }
+
+    @Test
+    void a_sender_that_ignores_a_stall_is_paused_once_the_budget_is_overdrawn() {
+        PauseTracker tracker = new PauseTracker(sample -> Admission.ENTITY_STALLED, use -> false);
+
+        tracker.onExcessTell(tell("e", 1).delivery(), Admission.ENTITY_STALLED);
+        tracker.review();
+
+        assertThat(tracker.pauses().covers(EntityKey.of(tell("e", 1).delivery())))
+                .isTrue();
+    }
+
+    @Test
     void a_credit_keeps_its_pauses_on_the_wire() {
         for (Pauses pauses : List.of(Pauses.NONE, Pauses.ALL_TELLS, SLOW_PAUSED)) {
             StreamCredit credit = new StreamCredit(new NodeId("host", 1, 2), 3, 0, 4, StreamPosition.START, pauses);

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.lifecycle;
 
+import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -111,8 +112,8 @@ final class Scenario implements Conditions {
             case FINISH_RECOVERY -> lifecycle.onRecovered(hasDueWork, isErased, this);
             case CHECK_DORMANCY -> lifecycle.onDormancyChecked(isWatched);
             case ANSWER_PROBES -> lifecycle.onProbeAnswered();
-            case FAIL_START -> lifecycle.onStartFailed(false, this);
-            case FAIL_START_WITHOUT_LEASE -> lifecycle.onStartFailed(true, this);
+            case FAIL_START -> lifecycle.onStartFailed(RequestObstacle.STORE_FAILED, this);
+            case FAIL_START_WITHOUT_LEASE -> lifecycle.onStartFailed(RequestObstacle.NO_LEASE, this);
             case FAIL_REJECTED_WRITE -> lifecycle.onHandlerFailed(false);
             case COMPLETE_ERASURE -> lifecycle.onErasureCompleted(this);
             case CHECK_BACKOFF -> lifecycle.restartOrBackOff(this);

@@ -1,0 +1,238 @@
+package dev.muster.sharding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.cluster.routing.EntityGateway;
+import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.schema.EntitySchema;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Covers the tells that wait for the store or for a rollout. */
+@SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
+@Tag("extended")
+class WaitingTellsTest {
+    private static final Duration LONG = Duration.ofMinutes(5);
+    private ClusterKit app;
+    private ShardingStats stats;
+    private long droppedBefore;
+    private EntityRef<Tape> tape;
+
+    @Wire("Tape")
+    static final class FormerTape extends EventSourcedEntity<FormerTape, Integer, FormerTape.Added> {
+        record Get() implements Request<FormerTape, Integer> {}
+
+        record Added(int number) {}
+
+        FormerTape() {
+            super(0);
+            on(Get.class, get -> reply(state()));
+        }
+
+        @Override
+        protected Integer apply(Integer count, Added event) {
+            return count + 1;
+        }
+    }
+
+    static final class Tape extends EventSourcedEntity<Tape, List<Integer>, Tape.Event> {
+        sealed interface Event {
+            int number();
+        }
+
+        record Added(int number) implements Event {}
+
+        record Marked(int number) implements Event {}
+
+        record Add(int number) implements Request<Tape, Void> {}
+        /** Stores an event that the former release cannot read. */
+        record Mark(int number) implements Request<Tape, Void> {}
+
+        record Forward(int number) implements Request<Tape, Void> {}
+
+        record AddAfterCall(int number) implements Request<Tape, Void> {}
+
+        record Get() implements Request<Tape, List<Integer>> {}
+
+        Tape() {
+            super(List.of());
+            on(Add.class, add -> persist(new Added(add.number())).thenDone());
+            on(Mark.class, mark -> persist(new Marked(mark.number())).thenDone());
+            on(
+                    Forward.class,
+                    add -> persist(new Added(add.number()))
+                            .thenSend(entity(Tape.class, "copy"), new Add(add.number()))
+                            .thenDone());
+            on(AddAfterCall.class, add -> {
+                pipe(CompletableFuture.completedFuture("called"), result -> new Get());
+                return persist(new Added(add.number())).thenDone();
+            });
+            on(Get.class, get -> reply(state()));
+        }
+
+        @Override
+        protected List<Integer> apply(List<Integer> numbers, Event event) {
+            return Stream.concat(numbers.stream(), Stream.of(event.number())).toList();
+        }
+    }
+
+    @AfterEach
+    void close() {
+        app.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void tells_outlast_an_outage_of_the_store_in_order(boolean isRemembered) {
+        start(isRemembered ? EntitySettings.defaults().withRemember(Remember.ENTITIES) : EntitySettings.defaults(), 1);
+        long waitingBefore = stats.tellsAwaitingStore.sum();
+        app.cluster().store().setDown(true);
+
+        for (int number = 0; number < 20; number++) {
+            tape.tell(new Tape.Add(number));
+            app.entity(Tape.class, "inactive").tell(new Tape.Add(number));
+            app.advance(Duration.ofSeconds(3));
+        }
+        assertThat(stats.tellsAwaitingStore.sum() - waitingBefore).isEqualTo(40);
+        app.cluster().store().setDown(false);
+        app.settle();
+
+        assertThat(app.state(Tape.class, "t")).isEqualTo(numbersBelow(20));
+        assertThat(app.state(Tape.class, "inactive")).isEqualTo(numbersBelow(20));
+        assertThat(stats.tellsAwaitingStore.sum()).isEqualTo(waitingBefore);
+        assertThat(dropped()).isZero();
+    }
+
+    @Test
+    void a_tell_whose_wakeup_cannot_be_stored_waits_for_the_store() {
+        start();
+
+        tellDuringOutage(new Tape.Forward(1));
+
+        assertThat(app.state(Tape.class, "copy")).isEqualTo(List.of(1));
+    }
+
+    @Test
+    void a_tell_that_has_started_a_call_is_counted_and_not_repeated() {
+        start();
+
+        tellDuringOutage(new Tape.AddAfterCall(1));
+
+        assertThat(tape.await(new Tape.Get())).isEmpty();
+        assertThat(dropped()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void no_tell_is_repeated_reordered_or_lost_without_being_counted(boolean usesGroupCommit) {
+        for (int seed = 1; seed <= 200; seed++) {
+            start(usesGroupCommit ? EntitySettings.defaults().withGroupCommit() : EntitySettings.defaults(), seed);
+            app.injectFaults(
+                    InjectedFault.STORE_FAILURE,
+                    InjectedFault.UNKNOWN_WRITE_OUTCOME,
+                    InjectedFault.LATE_COMMIT,
+                    InjectedFault.HAND_OFF,
+                    InjectedFault.PASSIVATION);
+            setRollout(true);
+
+            for (int number = 0; number < 40; number++) {
+                tape.tell(number % 15 == 14 ? new Tape.Mark(number) : new Tape.Add(number));
+                app.advance(Duration.ofMillis(number % 5 == 0 ? 300 : 0));
+                setRollout(number < 25);
+            }
+            app.advance(LONG);
+            app.settle();
+
+            assertThat(tape.await(new Tape.Get()))
+                    .as("seed %d", seed)
+                    .isSorted()
+                    .doesNotHaveDuplicates()
+                    .hasSizeGreaterThanOrEqualTo(40 - (int) dropped());
+        }
+    }
+
+    @Test
+    void tells_wait_for_a_rollout_in_order_while_asks_pass_them() {
+        start();
+        setRollout(true);
+
+        tape.tell(new Tape.Mark(1));
+        tape.tell(new Tape.Add(2));
+        app.advance(LONG);
+        tape.await(new Tape.Add(0));
+        setRollout(false);
+
+        assertThat(tape.await(new Tape.Get())).containsExactly(0, 1, 2);
+        assertThat(dropped()).isZero();
+    }
+
+    @Test
+    void tells_that_an_earlier_owner_has_returned_stay_ahead_of_later_ones() {
+        start();
+        EntityGateway gateway = app.cluster().testNode().gateway("Tape");
+
+        for (int number = 0; number < 3; number++) {
+            gateway.tellRetrier()
+                    .requestRetry(
+                            new RequestDelivery("Tape", "t", new Tape.Add(number), gateway.tellRetrier()), "not yet");
+        }
+        tape.tell(new Tape.Add(3));
+        app.advance(LONG);
+
+        assertThat(tape.await(new Tape.Get())).containsExactly(0, 1, 2, 3);
+    }
+
+    private void tellDuringOutage(Request<Tape, Void> request) {
+        app.cluster().store().setDown(true);
+        tape.tell(request);
+        app.advance(LONG);
+        app.cluster().store().setDown(false);
+        app.settle();
+    }
+
+    private void start() {
+        start(EntitySettings.defaults(), 1);
+    }
+
+    private void start(EntitySettings settings, int seed) {
+        if (app != null) {
+            app.close();
+        }
+        app = ClusterKit.of(ClusterKit.application().entity(Tape.class, Tape::new, settings), seed);
+        EntityGateway gateway = app.cluster().testNode().gateway("Tape");
+        stats = gateway.counters();
+        droppedBefore = stats.undeliveredRequests.sum();
+        tape = app.entity(Tape.class, "t");
+        tape.await(new Tape.Get());
+    }
+
+    private static final EntitySchema FORMER = ProtocolTable.of(
+                    List.of(new EntityType<>(FormerTape.class, FormerTape::new, EntitySettings.defaults())))
+            .types()
+            .get("Tape")
+            .schema();
+
+    private void setRollout(boolean isInProgress) {
+        app.cluster()
+                .runningNodes()
+                .forEach(node ->
+                        node.typeContextOf(Tape.class).rollout().update(isInProgress ? FORMER : null, isInProgress));
+    }
+
+    private long dropped() {
+        return stats.undeliveredRequests.sum() - droppedBefore;
+    }
+
+    private static List<Integer> numbersBelow(int count) {
+        return IntStream.range(0, count).boxed().toList();
+    }
+}
