@@ -236,7 +236,7 @@ class TwoReleasesTest {
         Sharding sharding = Sharding.start(
                 kit.system(),
                 List.of(new EntityType<>(type, factory, settings)),
-                ShardingSettings.defaults().withShards(4));
+                ShardingSettings.defaults().withShards(1));
         Cluster cluster = Cluster.get(kit.system());
         Cluster first = Cluster.get(kits.get(0).system());
         cluster.manager().tell(Join.create(first.selfMember().address()));

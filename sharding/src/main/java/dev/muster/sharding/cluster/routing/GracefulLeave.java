@@ -207,6 +207,7 @@ public final class GracefulLeave {
             tellRegion(request.typeName(), ShardRegion.gracefulShutdownInstance());
         } else if (output instanceof Output.RefuseNewWork) {
             conditions.awaitCurrentSenders();
+            node.regions().forEach(region -> region.tellRetrier().onLeaving());
             node.transport().sendPausedTells();
         } else if (output instanceof Output.StopShards stop) {
             node.runningShards().stop(stop.typeName());

@@ -5,6 +5,7 @@ import dev.muster.sharding.cluster.transport.RemoteSender;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -49,26 +50,45 @@ final class QueueHandBack {
     }
 
     private boolean tryHandBack(RequestDelivery delivery, Set<NodeId> members) {
+        RequestObstacle obstacle = obstacleOf(delivery, members);
+        return switch (obstacle.fateOf(delivery.isTell())) {
+            case WAITS -> false;
+            case MOVES -> {
+                move(delivery, obstacle);
+                yield true;
+            }
+            case REFUSED -> {
+                node.counters().undeliveredRequests.increment();
+                yield true;
+            }
+        };
+    }
+
+    private RequestObstacle obstacleOf(RequestDelivery delivery, Set<NodeId> members) {
         if (!hasNextOwner) {
-            return false;
+            return RequestObstacle.NO_NEXT_OWNER;
         }
         if (!(delivery.replyTo() instanceof RemoteSender sender)) {
-            takeBackLocally(delivery);
-        } else if (delivery.replyTo().isOneWay() && node.gracefulLeave().view().hasClosed(sender.from())) {
+            return RequestObstacle.SHARD_MOVING;
+        }
+        // A node that has closed still takes the replies to its asks.
+        if (!members.contains(sender.from())
+                || (delivery.isTell() && node.gracefulLeave().view().hasClosed(sender.from()))) {
+            return RequestObstacle.SENDER_GONE;
+        }
+        return takers.contains(sender.from()) ? RequestObstacle.SHARD_MOVING : RequestObstacle.NO_NEXT_OWNER;
+    }
+
+    private void move(RequestDelivery delivery, RequestObstacle obstacle) {
+        if (obstacle == RequestObstacle.SENDER_GONE) { // No later request can overtake it.
             takeBackLocally(delivery.withReplyTo(router.region().tellRetrier()));
-        } else if (takers.contains(sender.from()) && members.contains(sender.from())) {
+        } else if (delivery.replyTo() instanceof RemoteSender sender) {
             unconfirmed.add(new Stream(sender.from(), sender.stream()));
             sender.handBack(router.shard().number(), epoch, delivery);
-        } else if (members.contains(sender.from())) {
-            return false;
-        } else if (delivery.replyTo().isOneWay()) { // Its sender is gone, so no later request can overtake it.
-            takeBackLocally(delivery.withReplyTo(router.region().tellRetrier()));
         } else {
-            node.counters().undeliveredRequests.increment();
-            return true;
+            takeBackLocally(delivery);
         }
         node.counters().handedBackRequests.increment();
-        return true;
     }
 
     private void takeBackLocally(RequestDelivery delivery) {

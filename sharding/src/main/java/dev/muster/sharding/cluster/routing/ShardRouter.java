@@ -27,6 +27,7 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -258,19 +259,12 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     private @Nullable Activation send(
             RequestDelivery delivery, @Nullable Activation cachedActivation, boolean mayOverdraw) {
         boolean isTell = delivery.replyTo().isOneWay();
-        if (isTell && target == localTarget && region.node().hasLostLease()) {
+        if (RequestObstacle.LOCAL_SHARD_WITHOUT_LEASE.letsWait(isTell)
+                && target == localTarget
+                && region.node().hasLostLease()) {
             closeLocalRoute(); // Here it can still go to another owner.
         }
-        if (target == holdTarget && !isTell && host != null && region.node().hasLostLease()) {
-            region.entities().rejector().rejectStartWithoutLease(delivery);
-            return null;
-        }
-        if (target == holdTarget && !isTell && region.hasNoHost()) {
-            // A timeout would leave the caller unsure of the outcome. A tell has no caller, so it waits for a host.
-            delivery.replyTo()
-                    .fail(
-                            ReplyStatus.NOT_OWNER,
-                            delivery.label() + ": " + region.describeNoHost() + "; nothing was done");
+        if (target == holdTarget && tryRefuseUnrouted(delivery)) {
             return null;
         }
         Activation activation = null;
@@ -315,6 +309,27 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         return activation;
     }
 
+    /** Fails a request that has no route and may not wait for one, and returns whether it has. */
+    private boolean tryRefuseUnrouted(RequestDelivery delivery) {
+        RequestObstacle obstacle = whyUnrouted();
+        if (obstacle.letsWait(delivery.isTell())) {
+            return false;
+        }
+        if (obstacle == RequestObstacle.LOCAL_SHARD_WITHOUT_LEASE) {
+            region.entities().rejector().rejectStartWithoutLease(delivery);
+        } else {
+            refuse(delivery, obstacle, delivery.label() + ": " + region.describeNoHost() + "; nothing was done");
+        }
+        return true;
+    }
+
+    private RequestObstacle whyUnrouted() {
+        if (host != null && region.node().hasLostLease()) {
+            return RequestObstacle.LOCAL_SHARD_WITHOUT_LEASE;
+        }
+        return region.hasNoHost() ? RequestObstacle.NO_HOST : RequestObstacle.OWNER_NOT_LOCATED;
+    }
+
     /** An outbox message or a poll is left unanswered, because a failure would only make its sender repeat it. */
     private static void refuseWhileStopping(RequestDelivery delivery) {
         String text = delivery.label() + ": this node is stopping, and accepts no new requests; nothing was done";
@@ -353,7 +368,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         ShardReleased released = new ShardReleased(
                 delivery.entityType(), shard.number(), region.node().self(), epoch);
         region.node().controlActorOf(from).tell(released, ActorRef.noSender());
-        refuse(delivery, delivery.label() + " moved to another node before it received this request; nothing was done");
+        refuse(
+                delivery,
+                RequestObstacle.MISROUTED,
+                delivery.label() + " moved to another node before it received this request; nothing was done");
         return Admission.ACCEPTED;
     }
 
@@ -390,18 +408,23 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
 
     /** Holds a request that had not been sent when its node was removed, unless later ones have gone elsewhere. */
     void onUnsentRequest(NodeId removed, long epoch, RequestDelivery delivery) {
+        RequestObstacle obstacle;
         synchronized (this) {
-            if (lastOpened instanceof RemoteTarget last && last.owner().equals(removed)) {
+            obstacle = lastOpened instanceof RemoteTarget last && last.owner().equals(removed)
+                    ? RequestObstacle.OWNER_REMOVED
+                    : RequestObstacle.OVERTAKEN;
+            if (obstacle.fateOf(delivery.isTell()) == RequestObstacle.Fate.MOVES) {
                 takeBack(removed, epoch, delivery);
                 return;
             }
         }
         String text = delivery.label() + " was on " + removed.address()
                 + ", which left the cluster before this request was sent; nothing was done";
-        region.asks().threads().executor().execute(() -> refuse(delivery, text));
+        region.asks().threads().executor().execute(() -> refuse(delivery, obstacle, text));
     }
 
-    private void refuse(RequestDelivery delivery, String text) {
+    private void refuse(RequestDelivery delivery, RequestObstacle obstacle, String text) {
+        assert obstacle.fateOf(delivery.isTell()) == RequestObstacle.Fate.REFUSED : obstacle;
         if (delivery.replyTo().isOneWay()) {
             region.tellRetrier().recordDropped(text);
         }

@@ -154,7 +154,7 @@ public final class TellRetrier implements OneWayReplyTo {
         private void sendOldest(int count) {
             for (int left = count; left > 0; left--) {
                 try {
-                    gateway.resend(unsent.element());
+                    gateway.routeTo(entityId).sendFromHandler(unsent.element(), null); // It has been accepted.
                 } catch (Overloaded full) {
                     return;
                 } catch (EntityException refused) {

@@ -95,7 +95,7 @@ public final class OutboundStream implements Runnable {
     /** Set by a tick to make the send task send a probe. */
     private volatile boolean isProbeDue;
 
-    private volatile long lastStallProbeNanos = System.nanoTime();
+    private volatile long lastStallProbeNanos;
     /** Confined to the tick. */
     private StreamPosition acknowledgedAtLastTick = StreamPosition.START;
     /** The ticks since the acknowledged position last moved. Confined to the tick. */
@@ -139,6 +139,7 @@ public final class OutboundStream implements Runnable {
         this.destination = destination;
         this.nextDropWarningNanos = new AtomicLong(transport.nanoTime());
         this.lastThrottleProbeNanos = transport.nanoTime();
+        this.lastStallProbeNanos = transport.nanoTime();
         this.inboundStream = transport.inboundStreamOf(destination.node(), destination.stream());
         this.receiver = new RemoteReceiver(transport, destination.node());
         this.unsent = new UnsentItems(transport.budget());
@@ -167,8 +168,9 @@ public final class OutboundStream implements Runnable {
         if (request.delivery().replyTo().isOneWay()) {
             receiver.requireWithinSizeLimit(request);
         }
-        boolean hasRoom =
-                unsent.hasRoomForRequest(request.delivery(), pauses) && !isPausedDuringShutdown(request.delivery()) && !isStalled(request.delivery());
+        boolean hasRoom = unsent.hasRoomForRequest(request.delivery(), pauses)
+                && !isPausedDuringShutdown(request.delivery())
+                && !isStalled(request.delivery());
         if (!hasRoom
                 && !(mayOverdraw
                         && transport.budget().mayOverdraw(request.delivery().estimatedBytes()))) {
@@ -187,7 +189,7 @@ public final class OutboundStream implements Runnable {
         if (current.isEmpty() || !delivery.isTell() || !current.isStalled(EntityKey.of(delivery))) {
             return false;
         }
-        long nowNanos = System.nanoTime();
+        long nowNanos = nanoTime();
         if (nowNanos - lastStallProbeNanos >= THROTTLE_PROBE_INTERVAL.toNanos()) {
             lastStallProbeNanos = nowNanos;
             isProbeDue = true;

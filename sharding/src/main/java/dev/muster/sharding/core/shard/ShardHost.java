@@ -22,7 +22,6 @@ import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WaitingTellCharge;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
