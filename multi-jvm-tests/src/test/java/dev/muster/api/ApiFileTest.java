@@ -12,12 +12,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the API check on two compiled releases of a small library. */
+@Tag("extended")
 class ApiFileTest {
     private static final String RECORD = "record R(int a, int b) {}";
     private static final String SUBTYPES = " record A() implements S {} record B() implements S {}";

@@ -20,10 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the trace and the failure reports of the kit show. */
 @SuppressWarnings("FutureReturnValueIgnored") // settle() waits for the replies.
+@Tag("extended")
 class ApplicationKitReportTest {
     public static final class Alarm extends DurableEntity<Alarm, Integer> {
         public record Arm() implements Request<Alarm, Void> {}

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What {@code settle()} waits for, and how it describes work that cannot finish. */
+@Tag("extended")
 class ApplicationKitSettleTest {
     public static final class Approval extends Workflow<Approval, Duration> {
         public record Approve() implements Request<Approval, Void> {}

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 @Tag("real-time")
+@Tag("extended")
 class EntityMdcTest {
     private static final Logger LOG = (Logger) LoggerFactory.getLogger(Talker.class);
 

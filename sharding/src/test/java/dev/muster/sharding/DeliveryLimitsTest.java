@@ -15,9 +15,11 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Limits and extreme values of reminders, keys and outboxes, in virtual time. */
+@Tag("extended")
 class DeliveryLimitsTest {
     private static final String HALF_PAIR = "gift \uD83C";
 

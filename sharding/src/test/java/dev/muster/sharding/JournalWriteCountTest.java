@@ -9,9 +9,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Counts the journal writes of messages and reminders. On Cassandra, each is one conditional write. */
+@Tag("extended")
 class JournalWriteCountTest {
     private static final int OPERATIONS = 120;
     /** After the last operation, each of the kit's three shards removes its remaining entries in one write. */

@@ -8,10 +8,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** How long an idempotency key protects, for each way in which an entity can lose a stored reply. */
+@Tag("extended")
 class KeyRetentionTest {
     private static final int MAX_REPLIES = 3;
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * just before it stops, so a registration that is sent from that callback always finds it stopping.
  */
 @Tag("real-time")
+@Tag("extended")
 class WakeupRegistrationsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final EntityType<Payer> TYPE = EntityType.of(Payer.class, Payer::new);

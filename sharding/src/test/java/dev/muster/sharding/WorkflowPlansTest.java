@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how plans of unusual types are stored. */
+@Tag("extended")
 class WorkflowPlansTest {
     record Basket(List<String> items) {}
 

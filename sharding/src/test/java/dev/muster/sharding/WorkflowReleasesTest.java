@@ -12,11 +12,13 @@ import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.net.ConnectException;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a release, a rollback or a skip never sends a workflow along an edge that nobody chose. */
+@Tag("extended")
 class WorkflowReleasesTest {
     private final Service bank = new Service();
     private final Service refunds = new Service();

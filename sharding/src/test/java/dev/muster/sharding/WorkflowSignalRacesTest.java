@@ -6,9 +6,11 @@ import static java.time.Duration.ofHours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests waits for the first of several signals, signals in loops, and signals before the start. */
+@Tag("extended")
 class WorkflowSignalRacesTest {
     private static final class Review extends Workflow<Review, Review.Plan> {
         record Plan(String log) {

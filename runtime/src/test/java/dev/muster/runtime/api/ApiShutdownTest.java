@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("real-time")
+@Tag("extended")
 class ApiShutdownTest {
     @Test
     void a_request_that_crosses_the_closing_of_its_idle_connection_is_reported_as_not_applied(@TempDir Path data)

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The idempotency headers, from the caller's side. */
 @Tag("real-time")
+@Tag("extended")
 class IdempotencyTest {
     private static final int MAX_REPLIES = 3;
     private static final String REUSED = "urn:muster:problem:key-reused";

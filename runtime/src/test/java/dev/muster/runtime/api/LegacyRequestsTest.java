@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the requests that a node forwards in a legacy version. OutsideTransfersIT tests them during a rollout. */
 @Tag("real-time")
+@Tag("extended")
 class LegacyRequestsTest {
     public static final class Till extends Entity<Till> {
         @Wire(version = 2)

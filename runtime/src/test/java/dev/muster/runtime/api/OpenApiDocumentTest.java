@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The samples' {@code OpenApiToolsTest} checks the schemas with independent validators. */
 @Tag("real-time")
+@Tag("extended")
 class OpenApiDocumentTest {
     private static Node node;
     private static JsonNode document;

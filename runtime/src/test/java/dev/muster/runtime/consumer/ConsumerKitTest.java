@@ -25,10 +25,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.SQLiteDataSource;
 
+@Tag("extended")
 class ConsumerKitTest {
     private final EntityKit<Order> ann = EntityKit.of(Order::new, "ann");
     private final EntityKit<Order> bob = EntityKit.of(Order::new, "bob");

@@ -25,10 +25,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 import org.slf4j.helpers.NOPLoggerFactory;
 
+@Tag("extended")
 class QuietLogTest {
     private static final org.slf4j.Logger APPLICATION_LOG = LoggerFactory.getLogger("dev.muster.example");
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Starts nodes with a setting that differs from the value with which their data was stored. */
 @Tag("real-time")
+@Tag("extended")
 class StoredSettingsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final EntitySettings PATIENT = EntitySettings.defaults().withAskTimeout(PATIENCE);

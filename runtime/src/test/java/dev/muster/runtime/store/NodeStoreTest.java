@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the journal sessions that a node's setup selects on SQLite. */
 @Tag("real-time")
+@Tag("extended")
 class NodeStoreTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -13,10 +13,12 @@ import java.sql.SQLException;
 import java.util.List;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the tools on a journal whose types have views. */
+@Tag("extended")
 class FollowedJournalTest {
     private static final JournalInspection CONTENTS = new JournalInspection(1, 2, 0, 1, 0, List.of());
 
