@@ -70,15 +70,10 @@ class DeploymentLedgerIT extends PostgresqlFixture {
         ClusterNode auditor = cluster.node("n1");
         auditor.restart(Release.present());
         cluster.awaitAllUp();
-        List<String> entered =
-                auditor.call(node -> IntStream.range(0, ShopLoad.REGISTERS)
-                        .boxed()
-                        .flatMap(id -> node
-                                .entity(Register.class, id.toString())
-                                .await(new Register.Read())
-                                .ids()
-                                .stream())
-                        .toList());
+        List<String> entered = auditor.call(node -> IntStream.range(0, ShopLoad.REGISTERS)
+                .boxed()
+                .flatMap(id -> node.entity(Register.class, id.toString()).await(new Register.Read()).ids().stream())
+                .toList());
         List<Line> lines = RequestLedger.read(ledger(cluster));
         cluster.note(lines.stream()
                 .collect(Collectors.groupingBy(Line::fact, Collectors.counting()))

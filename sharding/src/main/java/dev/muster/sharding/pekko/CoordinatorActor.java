@@ -71,6 +71,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
     private final BatchAllocationStrategy allocation;
+    private final boolean isPersistent;
     private final FiniteDuration handOffTimeout;
     private final ActorRef ignoreRef =
             ((ExtendedActorSystem) context().system()).provider().ignoreRef();
@@ -91,12 +92,14 @@ final class CoordinatorActor extends DDataShardCoordinator {
     CoordinatorActor(
             String typeName,
             ClusterShardingSettings settings,
+            boolean isPersistent,
             BatchAllocationStrategy allocation,
             ActorRef replicator,
             int majorityMinCap,
             Option<RememberEntitiesProvider> rememberedShards) {
         super(typeName, settings, allocation, replicator, majorityMinCap, rememberedShards);
         this.allocation = allocation;
+        this.isPersistent = isPersistent;
         this.handOffTimeout = settings.tuningParameters().handOffTimeout();
     }
 
@@ -116,6 +119,17 @@ final class CoordinatorActor extends DDataShardCoordinator {
     public void watchStateActors() {
         super.watchStateActors();
         self().tell(ShardCoordinator$Internal$StateInitialized$.MODULE$, self());
+    }
+
+    /**
+     * Pekko would send a message for each shard, and repeat it until the shard has started. Only remembered entities need
+     * that, because a region gets all homes in one message when it registers.
+     */
+    @Override
+    public void stateInitialized() {
+        if (state().rememberEntities()) {
+            super.stateInitialized();
+        }
     }
 
     @Override
@@ -275,7 +289,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     }
 
     /**
-     * Commits and publishes the batch. It also starts the owner actors of the shards, because their entities may have
+     * Commits and publishes the batch. It also starts the owner actors of the shards, because stored entities may have
      * due reminders or messages that no request would trigger.
      */
     private void onBatchWritten(ShardCoordinator$Internal$ShardHomeAllocated first) {
@@ -285,7 +299,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
         batch = Map.of();
         broadcastHomes(homes);
         homes.forEach((shard, region) -> {
-            if (pendingShards.remove(shard) || state().rememberEntities()) {
+            if ((pendingShards.remove(shard) && isPersistent) || state().rememberEntities()) {
                 region.tell(new ShardRegion.StartEntity(shard), self());
             }
         });

@@ -52,6 +52,7 @@ public final class CoordinatorSingleton {
             ActorSystem system,
             String typeName,
             ClusterShardingSettings settings,
+            boolean isPersistent,
             BatchAllocationStrategy allocation) {
         if (settings.role().isDefined()
                 || !settings.stateStoreMode().equals(ClusterShardingSettings.StateStoreModeDData())) {
@@ -66,6 +67,7 @@ public final class CoordinatorSingleton {
                 () -> LeaseCheckedScope.call(() -> new CoordinatorActor(
                         typeName,
                         settings,
+                        isPersistent,
                         allocation,
                         replicator.join(),
                         majorityMinCap,

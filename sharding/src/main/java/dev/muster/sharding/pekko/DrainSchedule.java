@@ -2,11 +2,9 @@ package dev.muster.sharding.pekko;
 
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,9 +44,10 @@ public final class DrainSchedule {
 
     /** Returns the remaining shards that start moving now. */
     List<String> takeNextGroup(List<String> remainingShards, Predicate<String> isMoving, long nowNanos) {
-        Stream<String> waiting = remainingShards.stream().filter(isMoving.negate());
+        List<String> waiting =
+                remainingShards.stream().filter(isMoving.negate()).toList();
         if (announcement == null && nowNanos - startNanos >= UNANNOUNCED_PACING.toNanos()) {
-            return waiting.toList();
+            return waiting;
         }
         boolean isOverdue = announcement != null
                 && nowNanos - lastGroupNanos >= announcement.groupTimeout().toNanos();
@@ -56,9 +55,12 @@ public final class DrainSchedule {
             return List.of();
         }
         Set<String> inUse = announcement == null ? Set.of() : announcement.shardsInUse();
-        lastGroup = waiting.sorted(Comparator.comparing(shard -> !inUse.contains(shard)))
-                .limit(groupSize)
-                .toList();
+        List<String> first = waiting.stream().filter(inUse::contains).toList();
+        if (first.isEmpty() && !isOverdue && lastGroup.stream().anyMatch(inUse::contains)) {
+            return List.of(); // The node releases the rest, unless they have gained entities.
+        }
+        lastGroup =
+                (first.isEmpty() ? waiting : first).stream().limit(groupSize).toList();
         lastGroupNanos = nowNanos;
         return lastGroup;
     }

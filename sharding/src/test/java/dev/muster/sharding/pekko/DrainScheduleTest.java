@@ -37,7 +37,18 @@ class DrainScheduleTest {
     @Test
     void announced_shards_move_first() {
         assertThat(announced("7", "9").takeNextGroup(shards(10), shard -> false, 0))
-                .containsExactly("7", "9", "0", "1");
+                .containsExactly("7", "9");
+    }
+
+    @Test
+    void other_shards_move_only_if_the_node_does_not_release_them() {
+        DrainSchedule schedule = announced("9");
+        schedule.takeNextGroup(shards(10), shard -> false, 0);
+
+        assertThat(schedule.takeNextGroup(shards(9), shard -> false, 1)).isEmpty();
+        assertThat(schedule.takeNextGroup(
+                        shards(9), shard -> false, Duration.ofSeconds(2).toNanos()))
+                .isEqualTo(shards(4));
     }
 
     @Test
