@@ -244,9 +244,11 @@ public final class NodeLeave {
         return remainingNanos(nowNanos) <= reserveNanos() || hasNothingToSave(node);
     }
 
-    /** Without a lease, nothing can move. Waiting for the lease is useful only if there is work to lose. */
+    /** Without a lease, nothing can move. Waiting for the lease is useful only if there is work to lose. That
+     * includes the tells of reachable members, which wait in the inbound streams until the lease returns. */
     private static boolean hasNothingToSave(Conditions node) {
         return !node.hasLease()
+                && node.peers().isEmpty()
                 && node.hostedTypes().stream()
                         .allMatch(type -> node.shardsInUse(type).isEmpty())
                 && !node.hasUndeliveredWork();

@@ -97,6 +97,18 @@ class NodeLeaveTest {
         assertThat(first.phase()).isEqualTo(Phase.LEFT);
     }
 
+    @Test
+    void a_node_without_a_lease_waits_for_the_tells_that_a_reachable_member_may_have_sent() {
+        FakeNode sender = new FakeNode();
+        first.hasLease = false;
+        first.hasEmptyShard = true;
+
+        first.begin();
+        run(Duration.ofSeconds(3));
+
+        assertThat(sender.leave.view().hasClosed(first.id)).isFalse();
+    }
+
     private void run(Duration duration) {
         for (long left = duration.toMillis(); left > 0; left -= 10) {
             nowNanos += Duration.ofMillis(10).toNanos();
@@ -111,6 +123,7 @@ class NodeLeaveTest {
         final NodeLeave leave = new NodeLeave(HandOffDeadlines.DEFAULT, BUDGET);
         final List<Output> outputs = new ArrayList<>();
         boolean hasEntity;
+        boolean hasEmptyShard;
         boolean hasLease = true;
 
         FakeNode() {
@@ -176,7 +189,7 @@ class NodeLeaveTest {
 
         @Override
         public boolean hasShards(String typeName) {
-            return hasEntity;
+            return hasEntity || hasEmptyShard;
         }
 
         @Override
