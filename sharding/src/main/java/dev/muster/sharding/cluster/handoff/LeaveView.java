@@ -49,6 +49,19 @@ public record LeaveView(
         };
     }
 
+    /**
+     * Returns the other hosts that count for {@link #admits}. For a type that this node keeps, there are none, even if one
+     * has joined since. Otherwise the application's asks would start the shards here again and again.
+     */
+    public Collection<NodeId> replacements(String typeName, boolean isHostedHere, Collection<NodeId> hosts) {
+        return isHostedHere && keeps(typeName) ? List.of() : hosts;
+    }
+
+    /** Returns whether a shard that stops here may start elsewhere at once. A rebalance can move one of a kept type too. */
+    public boolean mayStartElsewhere(String typeName, Collection<NodeId> hosts) {
+        return hasNextOwner(typeName, hosts) || hasStayingHost(hosts);
+    }
+
     public boolean hasStayingHost(Collection<NodeId> hosts) {
         return !leavers.keySet().containsAll(hosts);
     }

@@ -119,6 +119,10 @@ public final class GracefulLeave {
         return view.hasNextOwner(typeName, conditions.hosts(typeName));
     }
 
+    boolean mayStartElsewhere(String typeName) {
+        return view.mayStartElsewhere(typeName, conditions.hosts(typeName));
+    }
+
     /** Returns whether a held request to a type can still find an owner. */
     boolean canDeliverTo(EntityRegion region) {
         String typeName = region.typeContext().typeName();
@@ -138,10 +142,14 @@ public final class GracefulLeave {
      */
     boolean admits(RequestDelivery delivery, boolean wasAccepted) {
         LeaveView current = view;
+        String typeName = delivery.entityType();
         return !current.hasReached(NodeLeave.Phase.DRAINING)
                 || current.admits(
                         wasAccepted ? Origin.ACCEPTED_WORK : originOf(delivery),
-                        conditions.availableHosts(delivery.entityType()));
+                        current.replacements(
+                                typeName,
+                                Objects.requireNonNull(node.gateway(typeName)).isHosting(),
+                                conditions.availableHosts(typeName)));
     }
 
     private static Origin originOf(RequestDelivery delivery) {

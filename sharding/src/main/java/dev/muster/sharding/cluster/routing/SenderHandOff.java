@@ -73,7 +73,7 @@ final class SenderHandOff {
      */
     CompletableFuture<?> onEntitiesStopped(ShardRouter source, long epoch) {
         List<ShardRouter> recipients = source.takeRecipients();
-        if (recipients.isEmpty() || !node.hasLease() || !node.gracefulLeave().hasNextOwner(source.typeName())) {
+        if (recipients.isEmpty() || !node.hasLease() || !node.gracefulLeave().mayStartElsewhere(source.typeName())) {
             return CompletableFuture.allOf();
         }
         Set<NodeId> nextOwners = node.gracefulLeave().membersThatTakeWork();
