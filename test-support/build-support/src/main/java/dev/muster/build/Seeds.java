@@ -9,6 +9,11 @@ public final class Seeds {
      * planted fault must not use this, because it needs the seeds that find the fault.
      */
     public static int share(int all) {
-        return Boolean.getBoolean("muster.all-seeds") ? all : (all + 4) / 5;
+        return share(all, (all + 4) / 5);
+    }
+
+    /** Is like {@link #share(int)}, for a search of which even a fifth would take too long. */
+    public static int share(int all, int inVerify) {
+        return Boolean.getBoolean("muster.all-seeds") ? all : inVerify;
     }
 }

@@ -124,7 +124,7 @@ public final class SimulatedCluster implements AutoCloseable {
         }
     }
 
-    private SimulatedNode newMember(int index, SimulatedApplication release) {
+    SimulatedNode newMember(int index, SimulatedApplication release) {
         SimulatedNode node = new SimulatedNode(this, index, ++lastUid, release);
         node.protocols()
                 .all()

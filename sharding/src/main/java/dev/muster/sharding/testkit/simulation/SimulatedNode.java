@@ -100,6 +100,7 @@ public final class SimulatedNode
     private volatile boolean isRunning = true;
     private boolean isPaused;
     private boolean isStarting;
+    private EntityGateway.Directory routing = this;
     private long leaseExpiryNanos = NEVER;
     private @Nullable RunningEntity currentEntity;
 
@@ -322,12 +323,12 @@ public final class SimulatedNode
 
     /** Returns a reference for code on this node that is not an entity. */
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String entityId) {
-        return ShardedRef.forExternalCaller(requireGateway(type), EntityName.requireValidId(entityId));
+        return ShardedRef.forExternalCaller(sendingGateway(type), EntityName.requireValidId(entityId));
     }
 
     /** Returns the live events of an entity, for code on this node that is not an entity. */
     public <V> Feed<V> eventsOf(Class<?> type, String entityId) {
-        return ShardedRef.forExternalCaller(requireGateway(type), EntityName.requireValidId(entityId))
+        return ShardedRef.forExternalCaller(sendingGateway(type), EntityName.requireValidId(entityId))
                 .events();
     }
 
@@ -339,6 +340,15 @@ public final class SimulatedNode
     /** Returns the wire name of an entity class. */
     public String typeNameOf(Class<?> type) {
         return typeContextOf(type).typeName();
+    }
+
+    /** Makes this node's references use other gateways than those of the {@link SimulatedNetwork}. */
+    void routeThrough(EntityGateway.Directory directory) {
+        routing = directory;
+    }
+
+    private EntityGateway sendingGateway(Class<?> type) {
+        return Objects.requireNonNull(routing.gateway(typeNameOf(type)));
     }
 
     private SimulatedGateway requireGateway(Class<?> type) {
@@ -408,7 +418,10 @@ public final class SimulatedNode
 
     private void afterEntityRan(Activation activation) {
         SimulatedGateway gateway = Objects.requireNonNull(gateways.get(activation.entityType()));
-        gateway.shard().keepSweeping();
+        SimulatedShard shard = gateway.shardIfStarted();
+        if (shard != null) {
+            shard.keepSweeping();
+        }
         if (isRunning
                 && activation.canPassivateEarly()
                 && cluster.faults().strikes(InjectedFault.PASSIVATION, activation.label())) {
@@ -445,7 +458,7 @@ public final class SimulatedNode
 
     @Override
     public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String entityId, EntityBehavior sender) {
-        return ShardedRef.forEntitySender(requireGateway(type), EntityName.requireValidId(entityId), sender);
+        return ShardedRef.forEntitySender(sendingGateway(type), EntityName.requireValidId(entityId), sender);
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +38,8 @@ public final class SimulatedStore {
     private final List<Consumer<String>> journalListeners = new ArrayList<>();
     private final List<ChangeListener> changeListeners = new ArrayList<>();
     private final InMemoryStore memory;
+    private BiConsumer<List<JournalEntry>, CompletableFuture<?>> appendListener = (entries, response) -> {};
+    private Duration slowdown = Duration.ZERO;
     private boolean isDown;
 
     /** Is told of each committed event, state and erasure, with the entity's new sequence number or revision. */
@@ -56,7 +60,7 @@ public final class SimulatedStore {
         this.memory = new InMemoryStore(cluster.scheduler()::now, new TracedConflicts());
     }
 
-    /** Starts or ends an outage, in which every operation fails without an effect. */
+    /** Starts or ends an outage, which fails every operation, even one that has run and is not answered yet. */
     public void setDown(boolean isOutage) {
         isDown = isOutage;
     }
@@ -111,7 +115,24 @@ public final class SimulatedStore {
         return memory;
     }
 
-    CompletableFuture<?> commitEntries(String persistenceId, Journal writer, List<JournalEntry> entries) {
+    /** Sets the time that each response takes in addition to its latency. */
+    public void setSlowdown(Duration delay) {
+        slowdown = delay;
+    }
+
+    /** Sets an action that receives each write to the journal when it starts, with the response that its writer gets. */
+    public void setAppendListener(BiConsumer<List<JournalEntry>, CompletableFuture<?>> listener) {
+        appendListener = listener;
+    }
+
+    CompletableFuture<?> append(String persistenceId, Journal writer, List<JournalEntry> entries) {
+        CompletableFuture<?> response =
+                start(Access.COMMIT, persistenceId, () -> commitEntries(persistenceId, writer, entries));
+        appendListener.accept(entries, response);
+        return response;
+    }
+
+    private CompletableFuture<?> commitEntries(String persistenceId, Journal writer, List<JournalEntry> entries) {
         return dataOf(persistenceId).append(writer, entries).thenRun(() -> {
             entries.forEach(entry -> traceCommit(persistenceId, entry.payload()));
             entries.stream()
@@ -160,7 +181,13 @@ public final class SimulatedStore {
         Runnable arrival = () -> {
             try {
                 T result = execute(access, persistenceId, participant, operation);
-                respond(participant, () -> response.complete(result));
+                respond(participant, () -> {
+                    if (!isDown) {
+                        response.complete(result);
+                    } else {
+                        response.completeExceptionally(injectedFailure("the connection was closed"));
+                    }
+                });
             } catch (IllegalStateException | NoSuchElementException failure) {
                 respond(participant, () -> response.completeExceptionally(failure));
             }
@@ -174,7 +201,11 @@ public final class SimulatedStore {
     }
 
     private void respond(String participant, Runnable response) {
-        cluster.latencies().transmit("a store response to " + participant, participant, response);
+        cluster.latencies()
+                .transmit(
+                        "a store response to " + participant,
+                        participant,
+                        slowdown.isZero() ? response : () -> cluster.submitAfter(slowdown, response));
     }
 
     /** Offers a write as an opportunity for a pause. The write is then held back, and later operations overtake it. */

@@ -105,7 +105,7 @@ final class SimulatedStoreClient implements Store {
 
         @Override
         public CompletableFuture<?> append(List<JournalEntry> entries) {
-            return store.start(Access.COMMIT, persistenceId, () -> store.commitEntries(persistenceId, handle, entries));
+            return store.append(persistenceId, handle, entries);
         }
 
         @Override

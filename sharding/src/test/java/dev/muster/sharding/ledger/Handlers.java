@@ -1,0 +1,127 @@
+package dev.muster.sharding.ledger;
+
+import dev.muster.sharding.Effect;
+import dev.muster.sharding.Waiting;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.ledger.LedgerEntry.Mode;
+import dev.muster.sharding.ledger.LedgerEntry.Origin;
+import dev.muster.sharding.ledger.LedgerEntry.Work;
+import dev.muster.sharding.testkit.simulation.RoutedNode;
+import dev.muster.sharding.testkit.simulation.SimulatedNode;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** What one instance of an account or a session does with its requests. */
+final class Handlers {
+    private final Workload workload;
+    private final SimulatedNode process;
+    private final Workload.References references;
+    private final Consumer<CompletionStage<Integer>> pipe;
+    private final Function<Waiting<Void>, Effect<Void>> replyLater;
+    private final Waiting<Void> deferred = new Waiting<>();
+    private final Map<LedgerEntry, Waiting<Void>> pipeCallers = new HashMap<>();
+    private Ledger ledger;
+    private RandomGenerator random;
+    private RoutedNode node;
+    private EntityName name;
+    private boolean hasDataToSend;
+
+    Handlers(
+            Workload workload,
+            SimulatedNode process,
+            Workload.References references,
+            Consumer<CompletionStage<Integer>> pipe,
+            Function<Waiting<Void>, Effect<Void>> replyLater) {
+        this.workload = workload;
+        this.process = process;
+        this.references = references;
+        this.pipe = pipe;
+        this.replyLater = replyLater;
+    }
+
+    void onActivate(EntityName entity) {
+        name = entity;
+        ledger = workload.ledger();
+        random = process.cluster().scheduler().random();
+        node = workload.nodeOf(process);
+        ledger.onActivate(name, node);
+    }
+
+    void onPassivate() {
+        ledger.duringPassivation(name, node, () -> {
+            if (hasDataToSend) {
+                workload.blockSometimes(node);
+                ledger.count(RarePath.TELL_FROM_ON_PASSIVATE);
+                send(null, workload.drawEntity(), Mode.TELL, Work.PLAIN);
+            }
+        });
+    }
+
+    Effect<Void> handle(int id, Supplier<Effect<Void>> effect) {
+        LedgerEntry entry = ledger.onHandled(id, node);
+        // A request from onPassivate sometimes causes another, so a stop needs several rounds.
+        hasDataToSend |= entry.origin.entity() == null || random.nextInt(3) == 0;
+        switch (entry.work) {
+            case PLAIN -> pipeCallers.getOrDefault(entry, deferred).replyAll(null);
+            case NEW_FEATURE -> {}
+            case TELL -> tellOthers(entry);
+            case ASK -> ask(entry);
+            case AWAIT ->
+                workload.tryBlocking(() -> send(entry, workload.drawEntityAfter(name), Mode.AWAIT, Work.PLAIN));
+            case LOOP -> send(entry, workload.drawAccount(), Mode.TELL, workload.isLooping() ? Work.LOOP : Work.PLAIN);
+            case PIPE -> {
+                return startOutsideWork(entry);
+            }
+            case DEFER -> {
+                return replyLater.apply(deferred);
+            }
+        }
+        workload.expireLeaseIfDue(node);
+        entry.hasLostLeaseInHandler |= !node.hasLease();
+        if (name.type().equals(LedgerRelease.SESSION) && node.hasLease()) {
+            entry.effects++;
+        }
+        return effect.get();
+    }
+
+    private void tellOthers(LedgerEntry entry) {
+        EntityName recipient = workload.drawPartnerOf(name);
+        for (int left = random.nextInt(1, 4); left > 0; left--) {
+            send(entry, recipient, Mode.TELL, random.nextInt(6) == 0 ? Work.TELL : Work.PLAIN);
+        }
+    }
+
+    private void ask(LedgerEntry entry) {
+        LedgerEntry result = ledger.add(new Origin(node, name, entry), name, Mode.LONG_PIPE_RESULT, Work.PLAIN);
+        pipe.accept(
+                send(entry, workload.drawPartnerOf(name), Mode.ASK, Work.PLAIN).thenApply(ended -> result.id));
+    }
+
+    private Effect<Void> startOutsideWork(LedgerEntry entry) {
+        entry.effects++;
+        boolean isShort = random.nextInt(12) != 0;
+        LedgerEntry result = ledger.add(
+                new Origin(node, name, entry),
+                name,
+                isShort ? Mode.SHORT_PIPE_RESULT : Mode.LONG_PIPE_RESULT,
+                Work.PLAIN);
+        CompletableFuture<Integer> outside = new CompletableFuture<>();
+        node.schedule(
+                Duration.ofMillis(isShort ? random.nextInt(5, 500) : random.nextInt(2000, 4500)),
+                () -> outside.complete(result.id));
+        pipe.accept(outside);
+        return replyLater.apply(pipeCallers.computeIfAbsent(result, first -> new Waiting<>()));
+    }
+
+    private CompletionStage<?> send(@Nullable LedgerEntry parent, EntityName recipient, Mode mode, Work work) {
+        return workload.send(references, ledger.add(new Origin(node, name, parent), recipient, mode, work));
+    }
+}

@@ -1,0 +1,144 @@
+package dev.muster.sharding.ledger;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.Wire;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.testkit.simulation.RoutedNode;
+import dev.muster.sharding.testkit.simulation.SimulatedApplication;
+import dev.muster.sharding.testkit.simulation.SimulatedNode;
+import java.util.List;
+
+/** One of the two releases of the application. Accounts store their effects, and sessions keep them in memory. */
+record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, EntitySettings sessions)
+        implements SimulatedApplication {
+    static final String ACCOUNT = "Account";
+    static final String SESSION = "Session";
+
+    private static final Config DEFAULTS = ConfigFactory.defaultReference().withOnlyPath("muster");
+
+    static LedgerRelease of(RoutedNode node) {
+        return (LedgerRelease) node.process().application();
+    }
+
+    static boolean isNewOn(RoutedNode node) {
+        return of(node).isNew();
+    }
+
+    @Override
+    public Config config() {
+        return DEFAULTS;
+    }
+
+    @Override
+    public List<EntityType<?>> entityTypes(SimulatedNode node) {
+        return List.of(
+                isNew
+                        ? new EntityType<>(NewAccount.class, () -> new NewAccount(workload, node), accounts)
+                        : new EntityType<>(Account.class, () -> new Account(workload, node), accounts),
+                new EntityType<>(Session.class, () -> new Session(workload, node), sessions));
+    }
+
+    public static final class Account extends EventSourcedEntity<Account, Integer, Account.Event> {
+        public record Run(int id) implements Request<Account, Void> {}
+
+        public sealed interface Event {}
+
+        public record Booked(int id) implements Event {}
+
+        private final Handlers handlers;
+
+        Account(Workload workload, SimulatedNode node) {
+            super(0);
+            handlers = new Handlers(workload, node, this::entity, stage -> pipe(stage, Run::new), this::replyLater);
+            on(
+                    Run.class,
+                    run -> handlers.handle(
+                            run.id(), () -> persist(new Booked(run.id())).thenDone()));
+        }
+
+        @Override
+        protected void onActivate() {
+            handlers.onActivate(new EntityName(ACCOUNT, id()));
+        }
+
+        @Override
+        protected void onPassivate() {
+            handlers.onPassivate();
+        }
+
+        @Override
+        protected Integer apply(Integer count, Event event) {
+            return count + 1;
+        }
+    }
+
+    @Wire(ACCOUNT)
+    public static final class NewAccount extends EventSourcedEntity<NewAccount, Integer, NewAccount.Event> {
+        public record Run(int id) implements Request<NewAccount, Void> {}
+
+        public record RunNew(int id) implements Request<NewAccount, Void> {}
+
+        public sealed interface Event {}
+
+        public record Booked(int id) implements Event {}
+
+        public record BookedNew(int id) implements Event {}
+
+        private final Handlers handlers;
+
+        NewAccount(Workload workload, SimulatedNode node) {
+            super(0);
+            handlers = new Handlers(workload, node, this::entity, stage -> pipe(stage, Run::new), this::replyLater);
+            on(
+                    Run.class,
+                    run -> handlers.handle(
+                            run.id(), () -> persist(new Booked(run.id())).thenDone()));
+            on(
+                    RunNew.class,
+                    run -> handlers.handle(
+                            run.id(), () -> persist(new BookedNew(run.id())).thenDone()));
+        }
+
+        @Override
+        protected void onActivate() {
+            handlers.onActivate(new EntityName(ACCOUNT, id()));
+        }
+
+        @Override
+        protected void onPassivate() {
+            handlers.onPassivate();
+        }
+
+        @Override
+        protected Integer apply(Integer count, Event event) {
+            return count + 1;
+        }
+    }
+
+    public static final class Session extends Entity<Session> {
+        public record Run(int id) implements Request<Session, Void> {}
+
+        private final Handlers handlers;
+
+        Session(Workload workload, SimulatedNode node) {
+            handlers = new Handlers(workload, node, this::entity, stage -> pipe(stage, Run::new), this::replyLater);
+            on(Run.class, run -> handlers.handle(run.id(), this::done));
+        }
+
+        @Override
+        protected void onActivate() {
+            handlers.onActivate(new EntityName(SESSION, id()));
+        }
+
+        @Override
+        protected void onPassivate() {
+            handlers.onPassivate();
+        }
+    }
+}

@@ -1,0 +1,241 @@
+package dev.muster.sharding.ledger;
+
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.ledger.LedgerEntry.Mode;
+import dev.muster.sharding.ledger.LedgerEntry.Origin;
+import dev.muster.sharding.ledger.LedgerEntry.Work;
+import dev.muster.sharding.ledger.LedgerRelease.Account;
+import dev.muster.sharding.ledger.LedgerRelease.NewAccount;
+import dev.muster.sharding.ledger.LedgerRelease.Session;
+import dev.muster.sharding.testkit.simulation.RoutedCluster;
+import dev.muster.sharding.testkit.simulation.RoutedNode;
+import dev.muster.sharding.testkit.simulation.SimulatedNode;
+import dev.muster.sharding.testkit.simulation.VirtualScheduler;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Sends requests from the application of every running node, including those that are leaving. */
+final class Workload {
+    private static final int SESSIONS = 4;
+    private static final List<EntityName> ENTITIES = IntStream.range(0, 10)
+            .mapToObj(index -> index < SESSIONS
+                    ? new EntityName(LedgerRelease.SESSION, "s" + index)
+                    : new EntityName(LedgerRelease.ACCOUNT, "a" + index))
+            .toList();
+
+    private final Ledger ledger;
+    private final List<Work> works = new ArrayList<>(List.of(Work.PLAIN));
+    private RoutedCluster cluster;
+    private VirtualScheduler scheduler;
+    private RandomGenerator random;
+    private boolean isRunning = true;
+    private boolean isLooping;
+    private boolean isBlocked;
+    private boolean isLeaseExpiryDue;
+    private int nextBlockMillis;
+
+    /** The references of a node or an entity. */
+    interface References {
+        <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id);
+    }
+
+    Workload(Ledger ledger) {
+        this.ledger = ledger;
+    }
+
+    /** Each seed uses only some kinds of work, so that those are frequent. */
+    void start(RoutedCluster started) {
+        cluster = started;
+        scheduler = cluster.simulation().scheduler();
+        random = scheduler.random();
+        Stream.of(Work.values())
+                .filter(work -> work != Work.LOOP && random.nextInt(3) != 0)
+                .forEach(works::add);
+        sendSteadily();
+    }
+
+    void stop() {
+        isRunning = false;
+    }
+
+    Ledger ledger() {
+        return ledger;
+    }
+
+    RoutedNode nodeOf(SimulatedNode process) {
+        return cluster.nodes().stream()
+                .filter(node -> node.process() == process)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** The load is highest just after a change, and lower during a long wait, which keeps a seed cheap. */
+    private void sendSteadily() {
+        if (isRunning) {
+            List<RoutedNode> serving =
+                    cluster.nodes().stream().filter(RoutedNode::isServing).toList();
+            if (!serving.isEmpty()) {
+                sendAny(draw(serving));
+            }
+            cluster.afterMillis(random.nextInt(ledger.hasChangedRecently() ? 70 : 500), this::sendSteadily);
+        }
+    }
+
+    private void sendAny(RoutedNode node) {
+        Work work = draw(works);
+        if (work == Work.NEW_FEATURE && !LedgerRelease.isNewOn(node)) {
+            work = Work.PLAIN;
+        }
+        EntityName recipient = switch (work) {
+            case NEW_FEATURE -> drawAccount();
+            // With group commit, a handler must not await.
+            case AWAIT ->
+                draw(ENTITIES.subList(
+                        0, LedgerRelease.of(node).accounts().groupCommit() ? SESSIONS : ENTITIES.size() - 1));
+            default -> drawEntity();
+        };
+        Mode mode = work == Work.DEFER || random.nextInt(3) == 0 ? Mode.ASK : Mode.TELL;
+        boolean storesEffect =
+                recipient.type().equals(LedgerRelease.ACCOUNT) && work != Work.PIPE && work != Work.DEFER;
+        sendFrom(node, recipient, storesEffect && random.nextInt(8) == 0 ? Mode.KEYED_ASK : mode, work);
+    }
+
+    void sendBurst(RoutedNode node) {
+        EntityName recipient = drawAccount();
+        for (int left = random.nextInt(5, 30); left > 0; left--) {
+            sendFrom(node, recipient, Mode.TELL, left % 8 == 0 ? Work.TELL : Work.PLAIN);
+        }
+    }
+
+    void startLoop(RoutedNode node) {
+        isLooping = true;
+        sendFrom(node, drawAccount(), Mode.TELL, Work.LOOP);
+    }
+
+    void endLoop() {
+        isLooping = false;
+    }
+
+    boolean isLooping() {
+        return isLooping;
+    }
+
+    private void sendFrom(RoutedNode node, EntityName recipient, Mode mode, Work work) {
+        send(node.process()::entity, ledger.add(new Origin(node, null, null), recipient, mode, work));
+    }
+
+    /** Sends a request, and returns a stage that completes when its outcome has been recorded. */
+    CompletionStage<?> send(References from, LedgerEntry entry) {
+        String id = entry.recipient.id();
+        if (entry.recipient.type().equals(LedgerRelease.SESSION)) {
+            return send(from.entity(Session.class, id), new Session.Run(entry.id), entry);
+        }
+        if (!LedgerRelease.isNewOn(entry.origin.node())) {
+            return send(from.entity(Account.class, id), new Account.Run(entry.id), entry);
+        }
+        return send(
+                from.entity(NewAccount.class, id),
+                entry.work == Work.NEW_FEATURE ? new NewAccount.RunNew(entry.id) : new NewAccount.Run(entry.id),
+                entry);
+    }
+
+    private <E extends Entity<E>> CompletionStage<?> send(
+            EntityRef<E> to, Request<E, Void> request, LedgerEntry entry) {
+        try {
+            if (entry.mode == Mode.TELL) {
+                to.tell(request);
+            } else if (entry.mode == Mode.AWAIT) {
+                to.await(request);
+                ledger.onOutcome(entry, null);
+            } else {
+                CompletionStage<Void> reply = entry.mode == Mode.ASK
+                        ? to.ask(request)
+                        : to.once("key-" + entry.id).ask(request);
+                return reply.handle((value, failure) -> {
+                    ledger.onOutcome(entry, failure);
+                    return entry;
+                });
+            }
+        } catch (EntityException failure) {
+            ledger.onOutcome(entry, failure);
+        }
+        return CompletableFuture.completedFuture(entry);
+    }
+
+    /** Blocked code runs the event loop on its own stack, so a second wait would keep the first from ending. */
+    void tryBlocking(Runnable wait) {
+        if (!isBlocked) {
+            isBlocked = true;
+            try {
+                wait.run();
+            } finally {
+                isBlocked = false;
+            }
+        }
+    }
+
+    /** Makes the next {@code onPassivate} on a leaving node take this long. */
+    void slowDownNextPassivation(int millis) {
+        nextBlockMillis = millis;
+    }
+
+    void blockSometimes(RoutedNode node) {
+        tryBlocking(() -> {
+            int millis = random.nextInt(4) == 0 ? random.nextInt(1, 300) : 0;
+            if (nextBlockMillis > 0 && !node.isStaying()) {
+                millis = nextBlockMillis;
+                nextBlockMillis = 0;
+                ledger.onLongPassivation(node, Duration.ofMillis(millis));
+            }
+            if (millis > 0) {
+                scheduler.beforeBlocking(new CompletableFuture<>(), TimeUnit.MILLISECONDS.toNanos(millis));
+            }
+        });
+    }
+
+    void expireLeaseInNextHandler() {
+        isLeaseExpiryDue = true;
+    }
+
+    void expireLeaseIfDue(RoutedNode node) {
+        if (isLeaseExpiryDue && node.hasLease()) {
+            isLeaseExpiryDue = false;
+            node.loseLeaseFor(Duration.ofMillis(random.nextInt(50, 2500)));
+            ledger.onLeaseExpired(node);
+        }
+    }
+
+    EntityName drawEntity() {
+        return draw(ENTITIES);
+    }
+
+    EntityName drawAccount() {
+        return draw(ENTITIES.subList(SESSIONS, ENTITIES.size()));
+    }
+
+    /** Mostly returns the same entity, so that there is an order to check. */
+    EntityName drawPartnerOf(EntityName sender) {
+        return random.nextInt(4) == 0
+                ? drawEntity()
+                : ENTITIES.get((ENTITIES.indexOf(sender) + SESSIONS) % ENTITIES.size());
+    }
+
+    EntityName drawEntityAfter(EntityName sender) {
+        return draw(ENTITIES.subList(ENTITIES.indexOf(sender) + 1, ENTITIES.size()));
+    }
+
+    <T> T draw(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+}
