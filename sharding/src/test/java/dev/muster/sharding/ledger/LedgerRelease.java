@@ -15,6 +15,7 @@ import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.List;
 
 /** One of the two releases of the application. Accounts store their effects, and sessions keep them in memory. */
+@SuppressWarnings("SameNameButDifferent") // The releases must have the same wire names.
 record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, EntitySettings sessions)
         implements SimulatedApplication {
     static final String ACCOUNT = "Account";
