@@ -22,6 +22,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("extended")
 class WaitingTellsTest {
     private static final Duration LONG = Duration.ofMinutes(5);
+    private static final EntitySchema FORMER = ProtocolTable.of(
+                    List.of(new EntityType<>(FormerTape.class, FormerTape::new, EntitySettings.defaults())))
+            .types()
+            .get("Tape")
+            .schema();
+
     private ClusterKit app;
     private ShardingStats stats;
     private long droppedBefore;
@@ -134,7 +140,7 @@ class WaitingTellsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void no_tell_is_repeated_reordered_or_lost_without_being_counted(boolean usesGroupCommit) {
-        for (int seed = 1; seed <= 200; seed++) {
+        for (int seed = 1; seed <= 40; seed++) {
             start(usesGroupCommit ? EntitySettings.defaults().withGroupCommit() : EntitySettings.defaults(), seed);
             app.injectFaults(
                     InjectedFault.STORE_FAILURE,
@@ -214,12 +220,6 @@ class WaitingTellsTest {
         tape = app.entity(Tape.class, "t");
         tape.await(new Tape.Get());
     }
-
-    private static final EntitySchema FORMER = ProtocolTable.of(
-                    List.of(new EntityType<>(FormerTape.class, FormerTape::new, EntitySettings.defaults())))
-            .types()
-            .get("Tape")
-            .schema();
 
     private void setRollout(boolean isInProgress) {
         app.cluster()

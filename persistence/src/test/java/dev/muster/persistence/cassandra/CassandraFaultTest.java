@@ -133,6 +133,18 @@ class CassandraFaultTest {
     }
 
     @Test
+    void a_write_waits_for_the_reconnection_after_a_reset() throws IOException {
+        ActorRef ledger = recovered(List.of());
+        store(ledger, "one");
+
+        proxy.disconnect();
+        proxy.resumeListening();
+        store(ledger, "two");
+
+        recovered(List.of("one", "two"));
+    }
+
+    @Test
     void a_store_that_was_down_at_first_use_becomes_healthy_without_traffic() throws IOException {
         proxy.disconnect();
         system.actorOf(Ledger.props(id, probe.getRef()));
