@@ -656,7 +656,7 @@ class MoveBystandersTest {
         patiently().until(() -> noteCount() == 1);
     }
 
-    /** The control has no unrelated pipe. The approval waits for the next owner in both cases. */
+    /** The approval waits for the next owner. Only the ask that has started no pipe is sent there again. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void an_unrelated_pipe_of_an_awaited_entity_does_not_stall_the_move(boolean hasPipe) {
@@ -668,15 +668,16 @@ class MoveBystandersTest {
         });
         scripts.put("approve", Device::approve);
 
-        assertThat(awaitWithBystander("wait")).isEqualTo("waiter: replied, bystander: replied");
+        assertThat(awaitWithBystander("wait"))
+                .isEqualTo("waiter: " + (hasPipe ? "EntityFailed" : "replied") + ", bystander: replied");
     }
 
-    /** The manual recommends a pipe for a call that leads back to the caller's type. */
+    /** The call leads through another node, so it waits for the next owner. The ask that has made it is not repeated. */
     @Test
     void a_pipe_that_leads_back_to_its_shard_does_not_stall_the_move() {
         scripts.put("call", device -> device.replyAfter(device("other").ask(run("nothing"), MINUTE)));
 
-        assertThat(awaitWithBystander("call")).isEqualTo("waiter: replied, bystander: replied");
+        assertThat(awaitWithBystander("call")).isEqualTo("waiter: EntityFailed, bystander: replied");
     }
 
     @Test

@@ -148,7 +148,7 @@ public final class NodeStore extends Setup {
                         .anyMatch(key -> !plugins.getString(key).startsWith("dev.muster.persistence."));
         int maxRecoveries = provider.maxDirectRecoveries(root);
         if (isCustomized || maxRecoveries == 0) {
-            return SystemStore.onPlugins(system);
+            return isCustomized ? SystemStore.onPlugins(system) : SystemStore.onFencedPlugins(system);
         }
         StoreLimits limits = new StoreLimits(
                 Math.min(maxRecoveries, StoreLimits.maxRecoveriesIn(root)),

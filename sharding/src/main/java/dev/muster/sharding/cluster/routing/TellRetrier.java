@@ -15,6 +15,7 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -47,7 +48,7 @@ public final class TellRetrier implements OneWayReplyTo {
         boolean isNew = !lanes.containsKey(tell.entityId());
         Lane lane = lanes.computeIfAbsent(tell.entityId(), Lane::new);
         if (lane.obstacle().letsWait(true)) {
-            lane.add(lane.returned, tell.withReplyTo(this));
+            lane.onReturned(tell.withReplyTo(this));
         } else {
             recordDropped(reason);
         }
@@ -101,11 +102,15 @@ public final class TellRetrier implements OneWayReplyTo {
                 gateway.typeContext().settings().askTimeout(),
                 gateway.asks().platform().nanoTime());
 
-        /** The tells that have come back since the last retry. They are older than the unsent ones. */
+        /** The tells that have come back. They are older than the unsent ones. */
         private final Deque<RequestDelivery> returned = new ArrayDeque<>(1);
 
         private final Deque<RequestDelivery> unsent = new ArrayDeque<>(1);
         private long bytes;
+        private boolean hasNewReturns;
+
+        /** The content of the oldest tell while it is on its way, so that it returns to the front. */
+        private @Nullable Object probe;
 
         /** Whether all tells have been sent, and none has come back since. */
         private boolean isFlushed;
@@ -118,6 +123,15 @@ public final class TellRetrier implements OneWayReplyTo {
             return wait.observe(
                     !isLeaving && gateway.typeContext().rollout().isWaitingForOtherRelease(),
                     gateway.asks().platform().nanoTime());
+        }
+
+        void onReturned(RequestDelivery tell) {
+            hasNewReturns = true;
+            add(returned, tell);
+            if (tell.request().equals(probe)) {
+                probe = null;
+                returned.addFirst(returned.removeLast());
+            }
         }
 
         void add(Deque<RequestDelivery> queue, RequestDelivery tell) {
@@ -141,27 +155,33 @@ public final class TellRetrier implements OneWayReplyTo {
                     lanes.remove(entityId);
                     return;
                 }
-                boolean isProbe = !returned.isEmpty();
-                while (!returned.isEmpty()) {
-                    unsent.addFirst(returned.removeLast());
+                if (hasNewReturns) {
+                    hasNewReturns = false;
+                    if (probe == null) {
+                        Object oldest = returned.element().request();
+                        probe = trySend(returned, 1) ? oldest : null;
+                    }
+                } else {
+                    probe = null;
+                    isFlushed = trySend(returned, returned.size()) && trySend(unsent, unsent.size());
                 }
-                sendOldest(isProbe ? 1 : unsent.size());
-                isFlushed = !isProbe && unsent.isEmpty();
                 scheduleRetry();
             }
         }
 
-        private void sendOldest(int count) {
+        /** Sends the oldest tells of a queue. Returns false if there is no room for all of them. */
+        private boolean trySend(Deque<RequestDelivery> queue, int count) {
             for (int left = count; left > 0; left--) {
                 try {
-                    gateway.routeTo(entityId).sendFromHandler(unsent.element(), null); // It has been accepted.
+                    gateway.routeTo(entityId).sendFromHandler(queue.element(), null); // It has been accepted.
                 } catch (Overloaded full) {
-                    return;
+                    return false;
                 } catch (EntityException refused) {
                     recordDropped(String.valueOf(refused.getMessage()));
                 }
-                addBytes(-unsent.remove().estimatedBytes());
+                addBytes(-queue.remove().estimatedBytes());
             }
+            return true;
         }
 
         private void dropAll() {

@@ -101,7 +101,9 @@ public record SiblingWaits(Set<Pair> pairs) {
      */
     public boolean delaysStop(Activation entity, boolean isOverdue) {
         return entity.awaited() != null
-                || entity.needs(EntityFeature.Need.HAND_OFF_DELAY)
+                // Each further request that is served could start another pipe.
+                || (entity.needs(EntityFeature.Need.HAND_OFF_DELAY)
+                        && entity.shard().stoppingForNanos() < MAX_AWAITED_WORK_NANOS)
                 || (isOverdue && !isAwaited(entity.name()))
                 || (isOverdue && entity.isWorking() && entity.shard().stoppingForNanos() < MAX_AWAITED_WORK_NANOS);
     }

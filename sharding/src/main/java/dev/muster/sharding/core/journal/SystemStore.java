@@ -29,6 +29,7 @@ public final class SystemStore implements Extension {
     private static final PerSystemExtensionId<SystemStore> ID = new PerSystemExtensionId<>(StoreSetup::select);
 
     private final Store store;
+    private final boolean hasFences;
     private final StoreLimits limits;
     private final Platform platform;
     private final RecoveryLimiter entityLimiter;
@@ -45,6 +46,11 @@ public final class SystemStore implements Extension {
      * @param executor starts the recoveries that had to wait
      */
     public SystemStore(Store store, StoreLimits limits, Platform platform, Executor executor) {
+        this(store, limits, platform, executor, !(store instanceof PluginStore));
+    }
+
+    private SystemStore(Store store, StoreLimits limits, Platform platform, Executor executor, boolean hasFences) {
+        this.hasFences = hasFences;
         this.store = store;
         this.limits = limits;
         this.platform = platform;
@@ -66,6 +72,16 @@ public final class SystemStore implements Extension {
     public static SystemStore onPlugins(ExtendedActorSystem system) {
         return new SystemStore(
                 new PluginStore(system), StoreLimits.ofPlugins(system.settings().config()), system);
+    }
+
+    /** Like {@link #onPlugins}, for Muster's own plugins, which acquire a fence with each recovery. */
+    public static SystemStore onFencedPlugins(ExtendedActorSystem system) {
+        return new SystemStore(
+                new PluginStore(system),
+                StoreLimits.ofPlugins(system.settings().config()),
+                Platform.of(system),
+                system.dispatcher(),
+                true);
     }
 
     /** Returns the store itself, whose calls are not limited. */
@@ -129,7 +145,7 @@ public final class SystemStore implements Extension {
 
     /** Returns whether a recovery is known to lock out the writes that are in flight, which a plugin need not do. */
     public boolean hasFences() {
-        return !(store instanceof PluginStore);
+        return hasFences;
     }
 
     boolean isSnapshotOptional() {
