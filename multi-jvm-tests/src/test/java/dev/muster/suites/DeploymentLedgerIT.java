@@ -40,7 +40,7 @@ class DeploymentLedgerIT extends PostgresqlFixture {
             nodes = 2,
             setup = Setup.class,
             release = "src/test/releases/register-1",
-            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT, "-Dmuster.downing.local.lease=10s"})
     void nothing_is_lost_in_a_release_a_scale_down_a_database_restart_and_a_full_stop(Cluster cluster)
             throws IOException {
         Files.createFile(ledger(cluster));
@@ -61,7 +61,8 @@ class DeploymentLedgerIT extends PostgresqlFixture {
         load(cluster, List.of(cluster.start(Release.present())));
         stopTogether(cluster.nodes("n3", "n4"));
         load(cluster, List.of(cluster.start(Release.present())));
-        stopTogether(cluster.living());
+        cluster.awaitOnAll("both nodes host registers", node -> node.shards(Register.class).stream().anyMatch(shard -> shard.entities() > 0));
+stopTogether(cluster.living());
 
         requireBalancedLedger(cluster);
     }
@@ -96,12 +97,7 @@ class DeploymentLedgerIT extends PostgresqlFixture {
         started.forEach(member -> member.run(node -> RequestLedger.open(Path.of(file))));
         cluster.awaitAllUp();
         started.forEach(member -> member.run(ShopLoad::start));
-        for (ClusterNode member : started) {
-            cluster.await(
-                    member + " hosts registers",
-                    Cluster.PATIENCE,
-                    () -> member.call(node -> !node.hot(Register.class).isEmpty()));
-        }
+        
         awaitMore(cluster, Fact.ACCEPTED);
     }
 
