@@ -254,17 +254,19 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         }
         ShardLayout layout = new ShardLayout(placement.get(), hosted, parseShardIds(rebalanceInProgress), peers);
         SortedSet<ShardId> due = balancing.shardsToMove(typeName, policy, layout);
-        if (due.isEmpty()) {
-            return Futures.successful(Set.of());
-        }
         SortedMap<String, SortedSet<ShardId>> dueByAddress = new TreeMap<>();
         hosted.forEach((address, shards) -> {
-            SortedSet<ShardId> dueOnHost = new TreeSet<>(shards);
-            dueOnHost.retainAll(due);
+            SortedSet<ShardId> dueOnHost = new TreeSet<>(due);
+            dueOnHost.retainAll(shards);
             if (!dueOnHost.isEmpty()) {
                 dueByAddress.put(address, dueOnHost);
             }
         });
+        Optional<String> source = balancing.takeTurn(typeName, dueByAddress.keySet(), !rebalanceInProgress.isEmpty());
+        if (source.isEmpty()) {
+            return Futures.successful(Set.of());
+        }
+        dueByAddress.keySet().retainAll(Set.of(source.get()));
         MoveCause cause = balancing.moveCause(typeName);
         return FutureConverters.asScala(prepareHandOffs.apply(dueByAddress).thenApply(quiesced -> {
             moveStats.record(cause, quiesced.size());

@@ -35,6 +35,9 @@ public final class ShardBalancing {
     private final long pollIntervalNanos;
     private final LoadBalancer loadBalancer;
 
+    @GuardedBy("this")
+    private final MoveTurns turns = new MoveTurns();
+
     /** By the name of a type, or of a group's types joined with {@code +}. */
     @GuardedBy("this")
     private final Map<String, CoordinatedType> types = new TreeMap<>();
@@ -204,6 +207,11 @@ public final class ShardBalancing {
                 type.group.suspend(typeName);
             }
         }
+    }
+
+    /** See {@link MoveTurns#take}. */
+    synchronized Optional<String> takeTurn(String typeName, Set<String> hostsWithDueShards, boolean isMoving) {
+        return turns.take(typeName, hostsWithDueShards, isMoving, System.nanoTime());
     }
 
     /** See {@link Rebalancer#plannedHosts}. */
