@@ -270,6 +270,18 @@ public final class RequestTurn extends Turn {
 
     @Override
     protected void retryLater(RuntimeException reason) {
+        if (hasActedOutside
+                && delivery.key() == null
+                && !delivery.isTell()
+                && !(reason instanceof WriteBlockedException)) {
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.ENTITY_FAILED,
+                            delivery.label()
+                                    + " cannot store its result yet, and does not repeat a handler that has started outside work: "
+                                    + reason.getMessage());
+            return;
+        }
         if (!(reason instanceof WriteBlockedException blocked)) {
             instance().mailbox().postponeForRollout(delivery, reason, isRepeatable());
             return;
