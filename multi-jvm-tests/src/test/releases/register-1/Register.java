@@ -19,10 +19,7 @@ final class Register extends EventSourcedEntity<Register, Register.Entries, Regi
 
     Register() {
         super(new Entries(List.of()));
-        on(Enter.class, enter -> {
-            RequestLedger.append(RequestLedger.Fact.WRITING, enter.id());
-            return persist(new Entered(enter.id())).thenDone();
-        });
+        on(Enter.class, enter -> persist(new Entered(enter.id())).thenDone());
         on(Read.class, read -> reply(state()));
     }
 

@@ -52,17 +52,17 @@ class DeploymentLedgerIT extends PostgresqlFixture {
         cluster.node("n2").stop();
         awaitMore(cluster, Fact.ACCEPTED);
 
-        RequestLedger.append(ledger(cluster), Fact.STORE_STOPPING, "");
         primary.stop();
         awaitMore(cluster, Fact.SENT);
         primary.restart();
-        RequestLedger.append(ledger(cluster), Fact.STORE_BACK, "");
 
         load(cluster, List.of(cluster.start(Release.present())));
         stopTogether(cluster.nodes("n3", "n4"));
         load(cluster, List.of(cluster.start(Release.present())));
-        cluster.awaitOnAll("both nodes host registers", node -> node.shards(Register.class).stream().anyMatch(shard -> shard.entities() > 0));
-stopTogether(cluster.living());
+        cluster.awaitOnAll(
+                "both nodes host registers",
+                node -> node.shards(Register.class).stream().anyMatch(shard -> shard.entities() > 0));
+        stopTogether(cluster.living());
 
         requireBalancedLedger(cluster);
     }
@@ -97,7 +97,7 @@ stopTogether(cluster.living());
         started.forEach(member -> member.run(node -> RequestLedger.open(Path.of(file))));
         cluster.awaitAllUp();
         started.forEach(member -> member.run(ShopLoad::start));
-        
+
         awaitMore(cluster, Fact.ACCEPTED);
     }
 

@@ -21,12 +21,11 @@ final class Register extends EventSourcedEntity<Register, Register.Entries, Regi
 
     Register() {
         super(new Entries(List.of()));
-        on(Enter.class, enter -> {
-            RequestLedger.append(RequestLedger.Fact.WRITING, enter.id());
-            return enter.id().startsWith(ShopLoad.Kind.STAMP.name())
-                    ? persist(new Entered(enter.id()), new Stamped()).thenDone()
-                    : persist(new Entered(enter.id())).thenDone();
-        });
+        on(
+                Enter.class,
+                enter -> enter.id().startsWith(ShopLoad.Kind.STAMP.name())
+                        ? persist(new Entered(enter.id()), new Stamped()).thenDone()
+                        : persist(new Entered(enter.id())).thenDone());
         on(Read.class, read -> reply(state()));
     }
 

@@ -22,10 +22,7 @@ final class RequestLedger {
         /** An ask failed with another outcome. */
         UNKNOWN,
         SENT,
-        CHARGED,
-        WRITING,
-        STORE_STOPPING,
-        STORE_BACK
+        CHARGED
     }
 
     record Line(Fact fact, String id) {}
@@ -37,13 +34,9 @@ final class RequestLedger {
         FILE.complete(file);
     }
 
-    static void append(Fact fact, String id) {
-        append(FILE.join(), fact, id);
-    }
-
     /** Uses a stream, because a channel would fail on an interrupted thread. */
-    static void append(Path file, Fact fact, String id) {
-        try (OutputStream out = new FileOutputStream(file.toFile(), true)) {
+    static void append(Fact fact, String id) {
+        try (OutputStream out = new FileOutputStream(FILE.join().toFile(), true)) {
             out.write((fact + " " + id + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);

@@ -16,7 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 final class ShopLoad {
     static final int REGISTERS = 32;
 
-    private static final Duration INTERVAL = Duration.ofMillis(25);
+    private static final Duration INTERVAL = Duration.ofMillis(40);
 
     enum Kind {
         TELL,

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -39,9 +40,18 @@ class StopFinishesWorkTest {
     final class Runner extends Entity<Runner> {
         record Carry(int number, int legsLeft) implements Request<Runner, Void> {}
 
+        record Report(int number) implements Request<Runner, Void> {}
+
+        record Poll() implements Request<Runner, Void> {}
+
+        record Polled() implements Request<Runner, Void> {}
+
+        record Fetch(int count) implements Request<Runner, Void> {}
+
         record Bounce() implements Request<Runner, Void> {}
 
         private final List<Carry> kept = new ArrayList<>();
+        private final List<Report> reports = new ArrayList<>();
 
         Runner() {
             on(Carry.class, carry -> {
@@ -54,6 +64,23 @@ class StopFinishesWorkTest {
                 }
                 return done();
             });
+            on(Report.class, report -> {
+                reports.add(report);
+                return done();
+            });
+            on(Poll.class, poll -> {
+                pipe(after(100, new Polled()), polled -> polled);
+                return done();
+            });
+            on(Polled.class, polled -> {
+                self().tell(new Poll());
+                return done();
+            });
+            on(Fetch.class, fetch -> {
+                numbersBelow(fetch.count())
+                        .forEach(number -> pipe(after(60L * number, new Carry(number, 0)), carry -> carry));
+                return done();
+            });
             on(Bounce.class, bounce -> {
                 entity(Runner.class, id().equals("ping") ? "pong" : "ping").tell(bounce);
                 return done();
@@ -63,6 +90,7 @@ class StopFinishesWorkTest {
         @Override
         protected void onPassivate() {
             kept.forEach(this::passOn);
+            reports.forEach(report -> entity(Runner.class, "coach of " + id()).await(new Carry(report.number(), 0)));
         }
 
         private void passOn(Carry carry) {
@@ -119,6 +147,34 @@ class StopFinishesWorkTest {
         closeTogether(nodes);
 
         assertThat(arrived).containsExactlyInAnyOrderElementsOf(numbersBelow(TELLS));
+    }
+
+    @Test
+    void entities_that_await_another_in_on_passivate_are_answered_in_a_full_stop() {
+        start();
+        start();
+        numbersBelow(TELLS)
+                .forEach(number ->
+                        nodes.get(0).entity(Runner.class, "r" + number).await(new Runner.Report(number)));
+
+        closeTogether(nodes);
+
+        assertThat(arrived).containsExactlyInAnyOrderElementsOf(numbersBelow(TELLS));
+    }
+
+    @Test
+    void pipes_that_keep_ending_are_awaited_but_a_polling_loop_is_not() {
+        start();
+        nodes.get(0).entity(Runner.class, "poller").await(new Runner.Poll());
+        nodes.get(0).entity(Runner.class, "fetcher").await(new Runner.Fetch(TELLS));
+
+        closeTogether(nodes);
+
+        assertThat(arrived).containsExactlyInAnyOrderElementsOf(numbersBelow(TELLS));
+    }
+
+    private static <T> CompletableFuture<T> after(long millis, T value) {
+        return new CompletableFuture<T>().completeOnTimeout(value, millis, TimeUnit.MILLISECONDS);
     }
 
     private void tellChains() {

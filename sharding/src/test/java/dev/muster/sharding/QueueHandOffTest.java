@@ -31,7 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 class QueueHandOffTest {
     private static final int REQUESTS = 900;
 
-    private final List<ActorTestKit> kits = new ArrayList<>(); private String leaveBudget = "50s";
+    private final List<ActorTestKit> kits = new ArrayList<>();
+    private String leaveBudget = "50s";
     private final Map<String, List<Integer>> numbersBySender = new ConcurrentHashMap<>();
 
     @TempDir
@@ -108,7 +109,8 @@ class QueueHandOffTest {
 
     @Test
     @Tag("slow")
-    void the_last_node_logs_how_many_tells_it_drops() { leaveBudget = "3s";
+    void the_last_node_logs_how_many_tells_it_drops() {
+        leaveBudget = "3s";
         EntityRef<Tape> local = join(Duration.ofMillis(100));
         local.await(new Tape.Put("setup", 0, ""));
         IntStream.range(0, REQUESTS).forEach(number -> local.tell(new Tape.Put("local", number, "")));
@@ -135,7 +137,13 @@ class QueueHandOffTest {
 
     /** Starts a node and returns its reference to the entity. The only shard stays on the first node. */
     private EntityRef<Tape> join(Duration work) {
-        ActorTestKit kit = TestNode.create(snapshots, Map.of("pekko.cluster.sharding.rebalance-interval", "1h", "pekko.coordinated-shutdown.phases.before-cluster-shutdown.timeout", leaveBudget));
+        ActorTestKit kit = TestNode.create(
+                snapshots,
+                Map.of(
+                        "pekko.cluster.sharding.rebalance-interval",
+                        "1h",
+                        "pekko.coordinated-shutdown.phases.before-cluster-shutdown.timeout",
+                        leaveBudget));
         kits.add(kit);
         Sharding sharding = Sharding.start(
                 kit.system(),

@@ -44,7 +44,7 @@ public final class NodeLeave {
         HANDING_OFF(Stage.HANDING_OFF),
         /** The application's new work is refused, and the kept types serve until their queues are empty. */
         DRAINING(Stage.FINISHING),
-        /** Shards stop, and start again only for the requests that leavers still hold, until all are idle. */
+        /** Entities passivate while their shards keep serving. Shards then stop, and start again only for leavers. */
         FINISHING(Stage.FINISHING),
         /** No shard starts anymore. The last replies and handed-back requests are delivered. */
         CLOSING(Stage.CLOSED),
@@ -91,7 +91,7 @@ public final class NodeLeave {
         /** Returns a count that grows whenever a shard starts on this node, or a request is handed back to it. */
         long newWorkCount();
 
-        /** Returns the number of requests that are held, queued or being handled on this node. */
+        /** Returns the number of pipes, and of requests that are held, queued or being handled on this node. */
         long backlog();
 
         /** Returns whether a tell or an entity's ask has not reached its owner yet, although its type has a host. */
@@ -112,6 +112,9 @@ public final class NodeLeave {
         /** Reports that new work is refused now. Threads that were already sending count as undelivered work. */
         record RefuseNewWork() implements Output {}
 
+        /** Passivates the entities of the open shards, which keep serving. */
+        record PassivateEntities() implements Output {}
+
         record StopShards(String typeName) implements Output {}
 
         /** Gives up all shards of a type in one step. Any entity that is left is terminated. */
@@ -129,6 +132,8 @@ public final class NodeLeave {
     private final Set<String> released = new TreeSet<>();
     private Phase phase = Phase.STAYING;
     private long startNanos;
+    private long phaseStartNanos;
+    private long nextRoundNanos;
     private long leaseSeenNanos;
     private long requestedNanos;
 
@@ -227,7 +232,7 @@ public final class NodeLeave {
             case DRAINING -> {
                 if (!keepsAnyType(node) || (!isAnyPeerHandingOff(node) && hasDrained(nowNanos, node))) {
                     enter(Phase.FINISHING, nowNanos);
-                    stopOpenShards(node, outputs);
+                    startRound(nowNanos, node, outputs);
                 }
             }
             case FINISHING -> finish(nowNanos, node, idleVersion, outputs);
@@ -247,11 +252,7 @@ public final class NodeLeave {
     /** Without a lease, nothing can move. Waiting for the lease is useful only if there is work to lose. That
      * includes the tells of reachable members, which wait in the inbound streams until the lease returns. */
     private static boolean hasNothingToSave(Conditions node) {
-        return !node.hasLease()
-                && node.peers().isEmpty()
-                && node.hostedTypes().stream()
-                        .allMatch(type -> node.shardsInUse(type).isEmpty())
-                && !node.hasUndeliveredWork();
+        return !node.hasLease() && node.peers().isEmpty() && !hasEntities(node) && !node.hasUndeliveredWork();
     }
 
     private long remainingNanos(long nowNanos) {
@@ -311,14 +312,32 @@ public final class NodeLeave {
     private void finish(long nowNanos, Conditions node, long idleVersion, List<Output> outputs) {
         if (idleVersion != LeaveStatus.BUSY && (!keepsAnyType(node) || areAllLeaversDone(idleVersion, node))) {
             close(nowNanos, node, outputs);
-        } else if (node.hasOpenShards() && hasDrained(nowNanos, node)) {
-            stopOpenShards(node, outputs);
+        } else if (node.hasOpenShards() && nowNanos - nextRoundNanos >= 0 && hasDrained(nowNanos, node)) {
+            startRound(nowNanos, node, outputs);
         }
     }
 
-    private void stopOpenShards(Conditions node, List<Output> outputs) {
+    /**
+     * A shard that is stopping is unreachable, so shards stop only when all entities have passivated, or to shut out the
+     * members that stay. The rounds slow down, or another leaver's long queue would cost an activation for each tell.
+     */
+    private void startRound(long nowNanos, Conditions node, List<Output> outputs) {
+        long elapsedNanos = nowNanos - phaseStartNanos;
+        nextRoundNanos =
+                nowNanos + Math.min(elapsedNanos / 4, deadlines.repeat().toNanos());
         leastRemaining = Long.MAX_VALUE;
-        node.hostedTypes().forEach(type -> outputs.add(new Output.StopShards(type)));
+        boolean shutsOutOthers =
+                elapsedNanos >= deadlines.step().toNanos() && !leavers.keySet().containsAll(node.peers());
+        if (shutsOutOthers || !hasEntities(node)) {
+            node.hostedTypes().forEach(type -> outputs.add(new Output.StopShards(type)));
+        } else {
+            outputs.add(new Output.PassivateEntities());
+        }
+    }
+
+    private static boolean hasEntities(Conditions node) {
+        return node.hostedTypes().stream()
+                .anyMatch(type -> !node.shardsInUse(type).isEmpty());
     }
 
     /** Looks at the places in the order in which a request passes them, so that it cannot slip by. */
@@ -426,6 +445,7 @@ public final class NodeLeave {
     private void enter(Phase next, long nowNanos) {
         assert next.compareTo(phase) > 0 : phase + " to " + next;
         phase = next;
+        phaseStartNanos = nowNanos;
         leastRemaining = Long.MAX_VALUE;
         progressNanos = nowNanos;
     }

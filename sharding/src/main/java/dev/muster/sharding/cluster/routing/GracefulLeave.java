@@ -217,6 +217,8 @@ public final class GracefulLeave {
             conditions.awaitCurrentSenders();
             node.regions().forEach(region -> region.tellRetrier().onLeaving());
             node.transport().sendPausedTells();
+        } else if (output instanceof Output.PassivateEntities) {
+            node.runningShards().passivateEntities();
         } else if (output instanceof Output.StopShards stop) {
             node.runningShards().stop(stop.typeName());
         } else if (output instanceof Output.ReleaseType release) {

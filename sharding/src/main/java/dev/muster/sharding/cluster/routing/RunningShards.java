@@ -3,7 +3,6 @@ package dev.muster.sharding.cluster.routing;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.core.shard.ShardHost;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +17,7 @@ final class RunningShards {
 
     /** Those that the leave has not asked to stop. */
     @GuardedBy("this")
-    private final Set<ShardHost> open = new HashSet<>();
+    private final Set<ShardHost> open = new LinkedHashSet<>();
 
     @GuardedBy("this")
     private long startedCount;
@@ -50,6 +49,10 @@ final class RunningShards {
                 host.ownerActor().tell(ShardOwnerActor.Signal.STOP, ActorRef.noSender());
             }
         }
+    }
+
+    synchronized void passivateEntities() {
+        open.forEach(ShardHost::passivateWhileServing);
     }
 
     synchronized List<ShardHost> all() {

@@ -123,6 +123,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
         ShardingNode node = new ShardingNode(
                 extended, new PekkoClusterAccess(extended), StreamTransport.of(system), AskRegistry.of(system));
         node.gracefulLeave.addShutdownTasks();
+        OldestExitsLast.addShutdownTask(system, node.gracefulLeave);
         ExitConvergenceWaiter.addShutdownTask(system);
         return node;
     }

@@ -315,6 +315,10 @@ public final class EntityBehavior {
         return pendingPipes > 0;
     }
 
+    public int pendingPipeCount() {
+        return pendingPipes;
+    }
+
     /** Runs the entity's check of a request. Returns null if the request passes, and otherwise its rejection or failure. */
     public @Nullable BehaviorOutput checkRequest(Object request, RequestContext context) {
         BiConsumer<Object, RequestContext> check = handlers.requestCheck();

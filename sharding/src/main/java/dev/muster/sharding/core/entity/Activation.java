@@ -70,6 +70,7 @@ public final class Activation extends EntityMailbox {
     private boolean isOnFailureStreak;
 
     private volatile @Nullable EntityName awaited;
+    private volatile boolean isPassivationRequested;
 
     /**
      * What the activations of a shard need from the code that keeps them.
@@ -508,6 +509,7 @@ public final class Activation extends EntityMailbox {
     }
 
     private void occupyCapacity() {
+        isPassivationRequested = false;
         isOnFailureStreak =
                 entities().restartTracker().failureStreak(entityId()).count() > 0;
         isCountedAsActive = true;
@@ -516,6 +518,7 @@ public final class Activation extends EntityMailbox {
     }
 
     private void releaseCapacity() {
+        isPassivationRequested = false;
         if (isCountedAsActive) {
             isCountedAsActive = false;
             entities().counters().activeEntities.decrement();
@@ -794,6 +797,28 @@ public final class Activation extends EntityMailbox {
     /** Passivates the entity once it has handled its queued messages. Thread safe. */
     public void requestPassivation() {
         tell(Control.PASSIVATE);
+    }
+
+    /** Like {@link #requestPassivation}, but is ignored until the entity has started or stopped since the last call. */
+    public void requestPassivationOnce() {
+        if (!isPassivationRequested) {
+            isPassivationRequested = true;
+            requestPassivation();
+        }
+    }
+
+    /** Returns whether {@link #requestPassivationOnce} would be ignored. Thread safe. */
+    public boolean isPassivationRequested() {
+        return isPassivationRequested;
+    }
+
+    /** Returns the number of requests and pipes that a stop would lose. Thread safe; the result may be stale. */
+    public long unfinishedCount() {
+        EntityInstance current = instance;
+        long pipes = current == null || current.behavior().resumesOwnWork()
+                ? 0
+                : current.behavior().pendingPipeCount();
+        return pipes + waitingRequests() + (currentRequest() == null ? 0 : 1);
     }
 
     /** Returns the entity's behavior, or null if it has no instance. Must be called between two inputs. */

@@ -58,7 +58,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return id;
     }
 
-    final EntityName name() {
+    public final EntityName name() {
         return new EntityName(entityType(), id);
     }
 

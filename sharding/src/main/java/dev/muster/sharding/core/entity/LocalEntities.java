@@ -230,7 +230,7 @@ public final class LocalEntities {
         Duration deadline = typeContext.settings().stopDeadline();
         stoppingShards.removeIf(shard -> {
             boolean isLate = nowNanos - shard.sinceNanos() >= deadline.toNanos();
-            if (isLate) {
+            if (isLate && !shard.entities().isEmpty()) {
                 LOG.warn(
                         "{} have not stopped within [{}] ms; their handlers may be blocked, and "
                                 + "their shard cannot move until they stop",

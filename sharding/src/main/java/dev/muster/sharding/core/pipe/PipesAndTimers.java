@@ -21,6 +21,7 @@ import dev.muster.sharding.core.pipe.RunningTimers.TimerFired;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +55,11 @@ public final class PipesAndTimers implements EntityFeature {
     /** The instance's behavior, once it has started a pipe that a move would lose. */
     private @Nullable EntityBehavior pipeOwner;
 
-    /** For how long the shard had been stopping when a request last started a pipe. */
-    private long lastRequestPipeNanos;
+    /** When the wait of a stopping shard was last extended, if it was. */
+    private OptionalLong extendedAtNanos = OptionalLong.empty();
+
+    /** The fewest pipes that were pending since the shard began to stop, or since a request last started one. */
+    private int fewestPending = Integer.MAX_VALUE;
 
     /** Whether {@code onActivate} has started a timer, whose handler may restart the pipes of an earlier instance. */
     private boolean mayRestartByTimer;
@@ -108,8 +112,10 @@ public final class PipesAndTimers implements EntityFeature {
         if (!turn.instance().behavior().resumesOwnWork()) {
             pipeOwner = turn.instance().behavior();
         }
-        if (turn instanceof RequestTurn && mailbox.shard().isStopping()) {
-            lastRequestPipeNanos = mailbox.shard().stoppingForNanos();
+        if (mailbox.shard().isStopping()
+                && turn instanceof RequestTurn request
+                && !mailbox.name().equals(request.delivery().sender())) {
+            extendWait(Integer.MAX_VALUE);
         }
         boolean isDeferring = turn.effect() instanceof BehaviorOutput.DeferReply;
         Duration resendInterval = null;
@@ -173,7 +179,16 @@ public final class PipesAndTimers implements EntityFeature {
                 () -> instance.behavior().receive(request)));
     }
 
+    private void extendWait(int pending) {
+        fewestPending = pending;
+        extendedAtNanos = OptionalLong.of(mailbox.platform().nanoTime());
+    }
+
     void onPipeEnded(Piped result) {
+        int pending = pipeOwner == null || !mailbox.shard().isStopping() ? 0 : pipeOwner.pendingPipeCount();
+        if (pending > 1 && pending < fewestPending) {
+            extendWait(pending);
+        }
         if (calls != null) {
             calls.onPipeEnded(result.sink(), result);
         }
@@ -194,7 +209,8 @@ public final class PipesAndTimers implements EntityFeature {
     }
 
     /**
-     * The wait is short, because it holds up the whole shard. Only a request extends it, so an endless chain of pipes cannot.
+     * The wait is short, because it holds up the whole shard. Only another sender's request or a shrinking number
+     * of pipes extends it, so an endless chain cannot.
      * Thread safe; the result may be stale.
      */
     private boolean shouldAwaitPipe() {
@@ -202,7 +218,15 @@ public final class PipesAndTimers implements EntityFeature {
         return behavior != null
                 && behavior.hasPendingPipes()
                 && mailbox.shard().isStopping()
-                && mailbox.shard().stoppingForNanos() - lastRequestPipeNanos < ShardContext.HAND_OFF_GRACE_NANOS;
+                && waitedNanos() < ShardContext.HAND_OFF_GRACE_NANOS;
+    }
+
+    private long waitedNanos() {
+        OptionalLong extended = extendedAtNanos;
+        long stoppingNanos = mailbox.shard().stoppingForNanos();
+        return extended.isEmpty()
+                ? stoppingNanos
+                : Math.min(stoppingNanos, mailbox.platform().nanoTime() - extended.getAsLong());
     }
 
     /** Passivation would end the timers, and lose the results of the pipes. */

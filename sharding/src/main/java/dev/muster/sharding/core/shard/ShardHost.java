@@ -289,10 +289,10 @@ public final class ShardHost {
         return !shard.isStopping() && !servesOnlyRequests;
     }
 
-    /** Returns the number of requests that are queued or being handled. The result may be stale. */
+    /** Returns the number of pipes, and of requests that are queued or being handled. The result may be stale. */
     public long backlog() {
         return activations.values().stream()
-                .mapToLong(entity -> entity.waitingRequests() + (entity.currentRequest() == null ? 0L : 1L))
+                .mapToLong(Activation::unfinishedCount)
                 .sum();
     }
 
@@ -362,6 +362,20 @@ public final class ShardHost {
         entities.onShardStopping(activations.values());
         activations.values().forEach(activation -> activation.tell(Control.PASSIVATE));
         notifyOwnerIfEmpty();
+    }
+
+    /**
+     * Passivates the current entities of a shard that has no next owner. Requests still activate entities, which stay
+     * until the next call. The time for background work starts over unless an entity is still using it.
+     */
+    public void passivateWhileServing() {
+        if (!shard.isStopping()) {
+            entities.onShardStopping(activations.values());
+        }
+        if (activations.values().stream().noneMatch(Activation::isPassivationRequested)) {
+            shard.markStopping(entities.platform().nanoTime());
+        }
+        activations.values().forEach(Activation::requestPassivationOnce);
     }
 
     /**
