@@ -449,11 +449,14 @@ public final class SimulatedNode
     @Override
     public @Nullable IllegalStateException checkWaitForReply(String typeName, String entityId) {
         RunningEntity waiter = currentEntity;
-        return waiter != null
-                        && waiter.entityType().equals(typeName)
-                        && waiter.entityId().equals(entityId)
-                ? EntityThreads.selfWaitError(waiter.label())
-                : null;
+        if (waiter == null) {
+            return null;
+        }
+        if (waiter.entityType().equals(typeName) && waiter.entityId().equals(entityId)) {
+            return EntityThreads.selfWaitError(waiter.label());
+        }
+        waiter.onWaitFor(typeName, entityId);
+        return null;
     }
 
     @Override
