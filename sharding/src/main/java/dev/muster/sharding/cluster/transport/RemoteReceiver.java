@@ -84,6 +84,9 @@ final class RemoteReceiver {
             transport.handler().onUnsentRequest(node, request);
         } else if (item instanceof StreamItem.Reply) {
             transport.counters().unsentReplies.increment();
+        } else if (item instanceof StreamItem.HandedBack returned && returned.isTell()) {
+            // Its sender has never got it back, so this node passes it on.
+            transport.handler().onHandedBack(transport.self(), returned);
         } else if (item instanceof StreamItem.ReturnedTell || item instanceof StreamItem.HandedBack) {
             transport.counters().undeliveredRequests.increment();
         }
