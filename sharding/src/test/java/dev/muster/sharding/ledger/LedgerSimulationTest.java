@@ -8,10 +8,13 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,17 +32,38 @@ class LedgerSimulationTest {
     @Test
     void each_accepted_request_takes_effect_once_or_fails_truthfully() {
         Map<RarePath, Long> counts = new EnumMap<>(RarePath.class);
+        Map<Integer, String> failures = new TreeMap<>();
 
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             List<String> violations =
                     SEEDS == 1 ? Deployment.run(seed, counts, LOG::info) : runMuted(seed, counts, null);
-            assertThat(violations).as("the violations of seed %d", seed).isEmpty();
+            if (!violations.isEmpty()) {
+                failures.put(seed, violations.get(0));
+            }
         }
 
         counts.forEach((path, count) -> LOG.info("{}: {}", path, count));
+        assertThat(failures).as("the first violation of each failed seed").isEmpty();
         if (SEEDS >= ALL_SEEDS) {
             assertThat(counts).containsKeys(RarePath.values());
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3540, 7701, 8713})
+    void a_tell_that_could_not_be_handed_back_to_a_crashed_sender_is_passed_on(int seed) {
+        assertThat(runMuted(seed, new EnumMap<>(RarePath.class), null)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5740, 5933})
+    void the_pipe_of_a_failed_instance_does_not_end_the_wait_for_a_later_one(int seed) {
+        assertThat(runMuted(seed, new EnumMap<>(RarePath.class), null)).isEmpty();
+    }
+
+    @Test
+    void a_move_waits_for_a_pipe_result_that_is_queued_behind_a_blocked_handler() {
+        assertThat(runMuted(8090, new EnumMap<>(RarePath.class), null)).isEmpty();
     }
 
     @Test

@@ -40,8 +40,12 @@ record NodePipeSink(
         if (span != null) {
             span.end(Result.SUCCESS, null);
         }
-        Piped result = new Piped(this, request, ObservedActivity.traceContextOf(span), false);
-        if (!mailbox.entities().typeContext().environment().tryRedirectPipeResult(result) && !mailbox.tell(result)) {
+        Piped result = new Piped(this, request, ObservedActivity.traceContextOf(span), false, instance);
+        if (mailbox.entities().typeContext().environment().tryRedirectPipeResult(result)) {
+            return;
+        }
+        owner.onResultQueued(this);
+        if (!mailbox.tell(result)) {
             mailbox.entities().counters().undeliveredRequests.increment();
         }
     }

@@ -11,8 +11,11 @@ import java.util.function.Supplier;
 /**
  * The mailbox message for a completed pipe: where it was started, the request that it produced, and its trace
  * context. The simple name of this class is a documented metric and span label, so it must not change.
+ *
+ * @param countedBy the instance that counts this pipe as pending
  */
-public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, boolean hasAwaitedResend)
+public record Piped(
+        NodePipeSink sink, Supplier<Object> request, String trace, boolean hasAwaitedResend, EntityInstance countedBy)
         implements FeatureInput {
     @Override
     public Input kind() {
@@ -22,21 +25,26 @@ public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, b
     @Override
     public void handle(EntityInstance instance) {
         EntityMailbox mailbox = instance.mailbox();
+        sink.owner().onResultDequeued(sink);
         Duration resendInterval = sink.resendInterval();
         if (sink.owner().isObsolete(sink.instanceNumber(), resendInterval != null)) {
             mailbox.entities().counters().undeliveredRequests.increment();
         } else if (resendInterval != null && !hasAwaitedResend && sink.isInstanceStopped()) {
             // Its parked request may be about to start the work again.
-            sink.instance().mailbox().tellAfter(resendInterval, new Piped(sink, request, trace, true));
+            sink.instance().mailbox().tellAfter(resendInterval, new Piped(sink, request, trace, true, countedBy));
         } else if (!mailbox.hasLease()) {
             mailbox.tellAfter(NO_LEASE_DELAY, this);
         } else {
             sink.owner().onPipeEnded(this);
+            if (countedBy != instance) { // Otherwise it would end the wait for one of this instance's own pipes.
+                instance.behavior().markPipePendingAgain();
+            }
             Turn turn = new Turn(instance, this) {
                 @Override
                 protected void retryLater(RuntimeException reason) {
                     instance.behavior().markPipePendingAgain();
-                    mailbox.tellAfter(retryDelayFor(reason), Piped.this);
+                    mailbox.tellAfter(
+                            retryDelayFor(reason), new Piped(sink, request, trace, hasAwaitedResend, instance));
                 }
             };
             turn.perform(turn.runHandler(

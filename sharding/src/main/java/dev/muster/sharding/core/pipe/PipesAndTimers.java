@@ -22,6 +22,7 @@ import dev.muster.sharding.foundation.observation.TraceContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,10 @@ public final class PipesAndTimers implements EntityFeature {
             instance -> new PipesAndTimers(instance.mailbox()));
 
     private final EntityMailbox mailbox;
+
+    /** The latest pipe that has ended in time for a move, while its result is queued, possibly behind a slow handler. */
+    private final AtomicReference<@Nullable NodePipeSink> queuedResult = new AtomicReference<>();
+
     private int currentInstance;
 
     /** The pipes of instances with a lower number are obsolete. */
@@ -215,10 +220,11 @@ public final class PipesAndTimers implements EntityFeature {
      */
     private boolean shouldAwaitPipe() {
         EntityBehavior behavior = pipeOwner;
+        NodePipeSink queued = queuedResult.get();
         return behavior != null
                 && behavior.hasPendingPipes()
                 && mailbox.shard().isStopping()
-                && waitedNanos() < ShardContext.HAND_OFF_GRACE_NANOS;
+                && (isInTimeForMove() || (queued != null && !queued.isInstanceStopped()));
     }
 
     private long waitedNanos() {
@@ -227,6 +233,21 @@ public final class PipesAndTimers implements EntityFeature {
         return extended.isEmpty()
                 ? stoppingNanos
                 : Math.min(stoppingNanos, mailbox.platform().nanoTime() - extended.getAsLong());
+    }
+
+    private boolean isInTimeForMove() {
+        return !mailbox.shard().isStopping() || waitedNanos() < ShardContext.HAND_OFF_GRACE_NANOS;
+    }
+
+    /** Thread safe. */
+    void onResultQueued(NodePipeSink pipe) {
+        if (isInTimeForMove()) {
+            queuedResult.set(pipe);
+        }
+    }
+
+    void onResultDequeued(NodePipeSink pipe) {
+        queuedResult.compareAndSet(pipe, null);
     }
 
     /** Passivation would end the timers, and lose the results of the pipes. */
