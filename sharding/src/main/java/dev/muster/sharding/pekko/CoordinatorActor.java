@@ -71,7 +71,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
     private final BatchAllocationStrategy allocation;
-    private final boolean isPersistent;
+
     private final FiniteDuration handOffTimeout;
     private final ActorRef ignoreRef =
             ((ExtendedActorSystem) context().system()).provider().ignoreRef();
@@ -92,14 +92,13 @@ final class CoordinatorActor extends DDataShardCoordinator {
     CoordinatorActor(
             String typeName,
             ClusterShardingSettings settings,
-            boolean isPersistent,
             BatchAllocationStrategy allocation,
             ActorRef replicator,
             int majorityMinCap,
             Option<RememberEntitiesProvider> rememberedShards) {
         super(typeName, settings, allocation, replicator, majorityMinCap, rememberedShards);
         this.allocation = allocation;
-        this.isPersistent = isPersistent;
+
         this.handOffTimeout = settings.tuningParameters().handOffTimeout();
     }
 
@@ -289,7 +288,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     }
 
     /**
-     * Commits and publishes the batch. It also starts the owner actors of the shards, because stored entities may have
+     * Commits and publishes the batch. It also starts the owner actors of the shards, because their entities may have
      * due reminders or messages that no request would trigger.
      */
     private void onBatchWritten(ShardCoordinator$Internal$ShardHomeAllocated first) {
@@ -299,7 +298,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
         batch = Map.of();
         broadcastHomes(homes);
         homes.forEach((shard, region) -> {
-            if ((pendingShards.remove(shard) && isPersistent) || state().rememberEntities()) {
+            if (pendingShards.remove(shard) || state().rememberEntities()) {
                 region.tell(new ShardRegion.StartEntity(shard), self());
             }
         });

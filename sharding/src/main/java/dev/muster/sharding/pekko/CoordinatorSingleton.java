@@ -52,7 +52,6 @@ public final class CoordinatorSingleton {
             ActorSystem system,
             String typeName,
             ClusterShardingSettings settings,
-            boolean isPersistent,
             BatchAllocationStrategy allocation) {
         if (settings.role().isDefined()
                 || !settings.stateStoreMode().equals(ClusterShardingSettings.StateStoreModeDData())) {
@@ -67,7 +66,6 @@ public final class CoordinatorSingleton {
                 () -> LeaseCheckedScope.call(() -> new CoordinatorActor(
                         typeName,
                         settings,
-                        isPersistent,
                         allocation,
                         replicator.join(),
                         majorityMinCap,

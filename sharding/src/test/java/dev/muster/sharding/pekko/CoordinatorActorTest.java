@@ -176,7 +176,7 @@ class CoordinatorActorTest {
         ActorRef replicator = store.getRef();
         coordinator = system.actorOf(Props.create(
                 CoordinatorActor.class,
-                () -> new CoordinatorActor("Door", settings, true, allocation, replicator, 5, Option.empty())));
+                () -> new CoordinatorActor("Door", settings, allocation, replicator, 5, Option.empty())));
         return store.expectMsgClass(Replicator.Get.class);
     }
 

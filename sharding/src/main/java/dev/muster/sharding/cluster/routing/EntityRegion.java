@@ -116,7 +116,6 @@ public final class EntityRegion implements EntityGateway {
         pekkoRegion.complete(PekkoSharding.start(
                 node,
                 typeContext.typeName(),
-                protocol().isPersistent(),
                 typeContext.settings().remember(),
                 ShardOwnerActor.props(this),
                 settings));

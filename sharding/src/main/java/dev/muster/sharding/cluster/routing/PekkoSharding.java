@@ -46,16 +46,11 @@ final class PekkoSharding {
     /**
      * Starts the coordinator singleton and the region, and returns the region.
      *
-     * @param isPersistent whether the type may store anything; true if that is unknown
      * @param ownerProps creates the owner actor of each shard that is allocated to this node
      */
     static ActorRef start(
-            ShardingNode node,
-            String typeName,
-            boolean isPersistent,
-            Remember remember,
-            Props ownerProps,
-            ShardingSettings settings) {
+            ShardingNode node, String typeName, Remember remember, Props ownerProps, ShardingSettings settings) {
+
         ActorSystem system = node.system();
         Config baseConfig = system.settings().config().getConfig("pekko.cluster.sharding");
         if (CoordinatorSingleton.hasNoStore(system.settings().config())) {
@@ -74,8 +69,7 @@ final class PekkoSharding {
                         allocation,
                         ShardOwnerActor.Signal.STOP);
         ActorRef started = CoordinatorSupport.of(system).isAvailable()
-                ? CoordinatorSingleton.startWithRegion(
-                        region, system, typeName, pekkoSettings, isPersistent, allocation)
+                ? CoordinatorSingleton.startWithRegion(region, system, typeName, pekkoSettings, allocation)
                 : region.get();
         reserveTypeKey(system, typeName);
         return started;

@@ -60,7 +60,7 @@ final class UnhostedTypesActor extends AbstractActor {
 
     private void startRegionIfAbsent(String typeName, Remember remember) {
         if (node.handOffCoordinator(typeName).isEmpty()) {
-            ActorRef pekkoRegion = PekkoSharding.start(node, typeName, true, remember, Props.empty(), settings);
+            ActorRef pekkoRegion = PekkoSharding.start(node, typeName, remember, Props.empty(), settings);
             EntityRegion callOnly = node.gateway(typeName);
             if (callOnly != null) {
                 callOnly.attachPekkoRegion(pekkoRegion);
