@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.cluster.routing.EntityGateway;
 import dev.muster.sharding.foundation.codec.ShardingStats;
@@ -65,6 +66,8 @@ class WaitingTellsTest {
 
         record Forward(int number) implements Request<Tape, Void> {}
 
+        record MarkAfterCall(int number) implements Request<Tape, Void> {}
+
         record AddAfterCall(int number) implements Request<Tape, Void> {}
 
         record Get() implements Request<Tape, List<Integer>> {}
@@ -78,6 +81,10 @@ class WaitingTellsTest {
                     add -> persist(new Added(add.number()))
                             .thenSend(entity(Tape.class, "copy"), new Add(add.number()))
                             .thenDone());
+            on(MarkAfterCall.class, mark -> {
+                entity(Tape.class, "copy").await(new Add(mark.number()));
+                return persist(new Marked(mark.number())).thenDone();
+            });
             on(AddAfterCall.class, add -> {
                 pipe(CompletableFuture.completedFuture("called"), result -> new Get());
                 return persist(new Added(add.number())).thenDone();
@@ -179,6 +186,16 @@ class WaitingTellsTest {
 
         assertThat(tape.await(new Tape.Get())).containsExactly(0, 1, 2);
         assertThat(dropped()).isZero();
+    }
+
+    @Test
+    void a_rollout_does_not_repeat_a_plain_ask_that_has_made_a_call() {
+        start();
+        setRollout(true);
+
+        assertThatThrownBy(() -> tape.await(new Tape.MarkAfterCall(1))).isInstanceOf(EntityFailed.class);
+
+        assertThat(app.state(Tape.class, "copy")).isEqualTo(List.of(1));
     }
 
     @Test

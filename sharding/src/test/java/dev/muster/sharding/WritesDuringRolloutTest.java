@@ -81,7 +81,7 @@ class WritesDuringRolloutTest {
             on(Draw.class, draw -> {
                 spectators.replyAll(draw.by());
                 timers().after(draw.by(), Duration.ofMillis(1), new Happened("timer of " + draw.by()));
-                pipe(CompletableFuture.completedFuture("pipe of " + draw.by()), Happened::new);
+                pipeBlocking(() -> "pipe of " + draw.by(), Happened::new);
                 return persist(new Drawn(draw.by())).thenReply(pages -> pages);
             });
             on(DrawLater.class, later -> {

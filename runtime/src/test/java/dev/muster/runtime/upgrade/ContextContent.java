@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * The request contexts of events, outbox messages, reminders, workflows and signals. Added by 846288a6. Messages and
  * reminders are stored in three places: a journal, a snapshot and a durable state.
  */
+@SuppressWarnings("SameNameButDifferent") // Each entity type has its own requests.
 final class ContextContent implements StoreContent {
     private static final Duration DELAY = Duration.ofSeconds(1);
     private static final int SNAPSHOT_EVERY = 50;

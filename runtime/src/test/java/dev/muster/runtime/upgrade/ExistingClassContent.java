@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Beans and Protobuf messages as events, and in snapshots, states and stored replies. Added by 846288a6. */
+@SuppressWarnings("SameNameButDifferent") // Each entity type has its own requests.
 final class ExistingClassContent implements StoreContent {
     /** Three events, of which a snapshot covers the first two. */
     static final List<Timestamp> TIMES = List.of(time(1), time(2), time(3));

@@ -67,6 +67,11 @@ class LedgerSimulationTest {
     }
 
     @Test
+    void the_ask_of_a_node_that_has_closed_does_not_overtake_its_tells() {
+        assertThat(runMuted(5034, new EnumMap<>(RarePath.class), null)).isEmpty();
+    }
+
+    @Test
     void a_seed_repeats() {
         for (int seed = 1; seed <= 10; seed++) {
             assertThat(logOf(seed)).as("seed %d", seed).isEqualTo(logOf(seed));

@@ -203,7 +203,7 @@ final class Oracle {
         }
         String shard =
                 later.recipient.type() + later.origin.node().shardOf(later.recipient.type(), later.recipient.id());
-        if (ledger.incidents(RarePath.SHARD_STOP, later.sentNanos, earlier.handledNanos)
+        if (ledger.incidents(RarePath.SHARD_STOP, earlier.sentNanos, earlier.handledNanos)
                 .anyMatch(stop -> shard.equals(stop.subject()))) {
             return RarePath.OVERTAKEN_AFTER_TWO_MOVES;
         }

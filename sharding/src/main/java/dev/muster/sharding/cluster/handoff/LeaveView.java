@@ -13,18 +13,25 @@ import java.util.Set;
  * @param handedOff the types whose shards this node gives to other hosts
  * @param closed the types of which no shard starts on this node anymore
  * @param leavers the other members that have announced their leave
+ * @param isCuttingOff whether finishing has taken so long that outboxes and members that stay have to wait for the
+ *     next host
  */
 @Pure
 public record LeaveView(
-        NodeLeave.Phase phase, Set<String> handedOff, Set<String> closed, Map<NodeId, LeaveStatus> leavers) {
+        NodeLeave.Phase phase,
+        Set<String> handedOff,
+        Set<String> closed,
+        Map<NodeId, LeaveStatus> leavers,
+        boolean isCuttingOff) {
     /** The kinds of request that a leaving node tells apart when they are sent. */
     public enum Origin {
         /** What a handler, a lifecycle callback or a blocking call sends, and a tell that was accepted earlier. */
         ACCEPTED_WORK,
         APPLICATION_TELL,
         APPLICATION_ASK,
-        /** An outbox message or a poll, which its sender repeats until it is answered. */
-        REPEATED
+        /** An outbox message or a query about one. It is not lost, but requests may be queued behind its outbox. */
+        STORED_MESSAGE,
+        POLL
     }
 
     public boolean isLeaving() {
@@ -45,7 +52,8 @@ public record LeaveView(
             case ACCEPTED_WORK -> !hasReached(NodeLeave.Phase.LEFT) || hasStayingHost(hosts);
             case APPLICATION_TELL -> !hasReached(NodeLeave.Phase.DRAINING);
             case APPLICATION_ASK -> !hasReached(NodeLeave.Phase.DRAINING) || hasStayingHost(hosts);
-            case REPEATED -> !hasReached(NodeLeave.Phase.FINISHING) || hasStayingHost(hosts);
+            case STORED_MESSAGE -> !isCuttingOff || hasStayingHost(hosts);
+            case POLL -> !hasReached(NodeLeave.Phase.FINISHING) || hasStayingHost(hosts);
         };
     }
 
@@ -95,7 +103,7 @@ public record LeaveView(
         return status == null || status.takesWork();
     }
 
-    /** Returns whether a member has sent its last tell, so that none can overtake those that are passed on for it. */
+    /** Returns whether a member hosts nothing anymore, and takes no requests back. */
     public boolean hasClosed(NodeId member) {
         LeaveStatus status = leavers.get(member);
         return status != null && status.stage() == LeaveStatus.Stage.CLOSED;

@@ -134,6 +134,7 @@ public final class NodeLeave {
     private long startNanos;
     private long phaseStartNanos;
     private long nextRoundNanos;
+    private boolean isCuttingOff;
     private long leaseSeenNanos;
     private long requestedNanos;
 
@@ -161,7 +162,8 @@ public final class NodeLeave {
 
     /** Returns the current view. It must be published before the outputs of the last call are performed. */
     public LeaveView view() {
-        return new LeaveView(phase, Set.copyOf(handedOff.keySet()), Set.copyOf(closed), Map.copyOf(leavers));
+        return new LeaveView(
+                phase, Set.copyOf(handedOff.keySet()), Set.copyOf(closed), Map.copyOf(leavers), isCuttingOff);
     }
 
     /** Records another member's status. A large one is sent in chunks, so one of a later stage can overtake it. */
@@ -326,8 +328,8 @@ public final class NodeLeave {
         nextRoundNanos =
                 nowNanos + Math.min(elapsedNanos / 4, deadlines.repeat().toNanos());
         leastRemaining = Long.MAX_VALUE;
-        boolean shutsOutOthers =
-                elapsedNanos >= deadlines.step().toNanos() && !leavers.keySet().containsAll(node.peers());
+        isCuttingOff = elapsedNanos >= deadlines.siblings().toNanos();
+        boolean shutsOutOthers = isCuttingOff && !leavers.keySet().containsAll(node.peers());
         if (shutsOutOthers || !hasEntities(node)) {
             node.hostedTypes().forEach(type -> outputs.add(new Output.StopShards(type)));
         } else {

@@ -11,7 +11,7 @@ public sealed interface OwnershipOutput {
     /** Calls the handler's method for this kind of output. */
     void dispatchTo(Handler handler);
 
-    /** Reply to a locate request with {@link ControlMessage.ShardLocated}, which names this node as the owner. */
+    /** Reply to a locate request with {@code ShardLocated}, which names this node as the owner. */
     record Located(NodeId to, long attempt, long epoch) implements OwnershipOutput {
         @Override
         public void dispatchTo(Handler handler) {
@@ -20,7 +20,7 @@ public sealed interface OwnershipOutput {
     }
 
     /**
-     * Send {@link ControlMessage.DrainShard} to a node, so that it holds its messages for the shard and flushes its
+     * Send {@code DrainShard} to a node, so that it holds its messages for the shard and flushes its
      * streams.
      */
     record Drain(NodeId to, long epoch, long round) implements OwnershipOutput {
@@ -54,7 +54,7 @@ public sealed interface OwnershipOutput {
         }
     }
 
-    /** Send {@link ControlMessage.ShardReleased} to a node, so that it locates the stopped shard again. */
+    /** Send {@code ShardReleased} to a node, so that it locates the stopped shard again. */
     record Released(NodeId to, long epoch) implements OwnershipOutput {
         @Override
         public void dispatchTo(Handler handler) {

@@ -2,7 +2,8 @@ package dev.muster.sharding.cluster.placement;
 
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
-import java.util.Collections;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,12 +16,17 @@ import java.util.TreeSet;
 @Pure
 final class MoveTurns {
     /** After this time, a shard that has not moved is stuck, and no longer holds up the other hosts. */
-    private static final long MAX_TURN_NANOS =
+    private static final long MAX_MOVE_NANOS =
             HandOffDeadlines.DEFAULT.siblings().toNanos();
+
+    /** After this time, the next host gets its turn, because a shard that fails to quiesce stays due. */
+    private static final long MAX_TURN_NANOS =
+            HandOffDeadlines.DEFAULT.senders().toNanos();
 
     private final Set<String> movingTypes = new TreeSet<>();
     private String host = "";
     private long lastStartNanos;
+    private long turnStartNanos;
 
     /**
      * Returns the host whose due shards may start moving now, if any. Is called at every rebalance interval of each type.
@@ -31,14 +37,16 @@ final class MoveTurns {
         if (!isMoving) {
             movingTypes.remove(typeName);
         }
-        if (nowNanos - lastStartNanos >= MAX_TURN_NANOS) {
+        if (nowNanos - lastStartNanos >= MAX_MOVE_NANOS) {
             movingTypes.clear();
         }
-        if (!hostsWithDueShards.contains(host)) {
+        if (!hostsWithDueShards.contains(host) || nowNanos - turnStartNanos >= MAX_TURN_NANOS) {
             if (hostsWithDueShards.isEmpty() || !movingTypes.isEmpty()) {
                 return Optional.empty();
             }
-            host = Collections.min(hostsWithDueShards);
+            NavigableSet<String> waiting = new TreeSet<>(hostsWithDueShards);
+            host = Objects.requireNonNullElse(waiting.higher(host), waiting.first());
+            turnStartNanos = nowNanos;
         }
         movingTypes.add(typeName);
         lastStartNanos = nowNanos;

@@ -13,7 +13,9 @@ import dev.muster.sharding.cluster.placement.AnnouncedDrains;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.threads.BlockingCalls;
 import java.time.Duration;
 import java.util.HashSet;
@@ -152,14 +154,21 @@ public final class GracefulLeave {
                                 conditions.availableHosts(typeName)));
     }
 
-    private static Origin originOf(RequestDelivery delivery) {
+    /** An ask that is resent after its entity has passivated is new work, because nobody waits for the reply. */
+    private Origin originOf(RequestDelivery delivery) {
         if (!delivery.isFromCaller()) {
-            return Origin.REPEATED;
+            return delivery.key() instanceof WatchKey ? Origin.POLL : Origin.STORED_MESSAGE;
         }
-        if (delivery.sender() != null || BlockingCalls.isInCall()) {
+        EntityName sender = delivery.sender();
+        if (sender == null ? BlockingCalls.isInCall() : delivery.isTell() || isActive(sender)) {
             return Origin.ACCEPTED_WORK;
         }
         return delivery.replyTo().isOneWay() ? Origin.APPLICATION_TELL : Origin.APPLICATION_ASK;
+    }
+
+    private boolean isActive(EntityName entity) {
+        EntityRegion region = node.gateway(entity.type());
+        return region == null || region.router(entity.id()).isActive(entity.id());
     }
 
     synchronized CompletionStage<Done> announce() {

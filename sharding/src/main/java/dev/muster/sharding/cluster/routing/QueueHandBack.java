@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  * not stop until the markers have been echoed.
  *
  * <p>Which senders take their requests back is decided once. Otherwise one request might be handled here after an
- * earlier one had left. The tells of a sender that has closed or is removed are passed on by this node. Thread safe.
+ * earlier one had left. The tells of a sender that has been removed are passed on by this node. Thread safe.
  */
 final class QueueHandBack {
     private final ShardRouter router;
@@ -71,12 +71,13 @@ final class QueueHandBack {
         if (!(delivery.replyTo() instanceof RemoteSender sender)) {
             return RequestObstacle.SHARD_MOVING;
         }
-        // A node that has closed still takes the replies to its asks.
-        if (!members.contains(sender.from())
-                || (delivery.isTell() && node.gracefulLeave().view().hasClosed(sender.from()))) {
+        if (!members.contains(sender.from())) {
             return RequestObstacle.SENDER_GONE;
         }
-        return takers.contains(sender.from()) ? RequestObstacle.SHARD_MOVING : RequestObstacle.NO_NEXT_OWNER;
+        // A node that has closed can still ask, which would overtake the tells that were passed on for it.
+        return takers.contains(sender.from()) && !node.gracefulLeave().view().hasClosed(sender.from())
+                ? RequestObstacle.SHARD_MOVING
+                : RequestObstacle.NO_NEXT_OWNER;
     }
 
     private void move(RequestDelivery delivery, RequestObstacle obstacle) {

@@ -605,6 +605,11 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         return current != null && !current.activations().isEmpty();
     }
 
+    boolean isActive(String entityId) {
+        ShardHost current = servingOrStoppingHost();
+        return current != null && current.findActivation(entityId) != null;
+    }
+
     boolean isHosted() {
         return host != null;
     }

@@ -31,6 +31,10 @@ final class DeferredAsks {
         this.behavior = behavior;
     }
 
+    boolean hasPending() {
+        return !pending.isEmpty();
+    }
+
     /** Defers the reply to a request by adding it to a queue. A one-way request needs no reply and is ignored. */
     void add(DeferredReplyQueue replies, RequestDelivery delivery, Class<?> requestType, boolean hasStartedWork) {
         if (delivery.replyTo().isOneWay()) {

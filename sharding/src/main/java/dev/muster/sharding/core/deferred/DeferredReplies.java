@@ -130,6 +130,7 @@ public final class DeferredReplies implements EntityFeature {
     public boolean needs(Need need) {
         return switch (need) {
             case RECENT_USE, EVICTION -> false;
+            case REPLY -> asks.hasPending() || parked.isAwaited();
             case RESIDENCE -> parked.isAwaited();
             case HAND_OFF_DELAY -> parked.shouldAwaitPipe();
             case WRITE -> parked.hasRepliesToStore();

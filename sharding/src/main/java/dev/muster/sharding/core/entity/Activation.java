@@ -122,11 +122,13 @@ public final class Activation extends EntityMailbox {
     }
 
     /**
-     * Passivates an entity that has only inputs of its own left when its shard has to move. Each could cause the next,
+     * Passivates an entity that has only inputs of its own left when its shard has to stop. Each could cause the next,
      * so its queue might never be empty. Returns whether the entity can take another input.
      */
     private boolean continuesDuringHandOff() {
-        if (handBackQueued() != null && !conditions.hasQueuedRequests() && !conditions.hasQueuedWork()) {
+        if ((handBackQueued() != null || isPassivationRequested)
+                && !conditions.hasQueuedRequests()
+                && !conditions.hasQueuedWork()) {
             perform(lifecycle().onQueueDrained());
         }
         return lifecycle().canUnstash();
@@ -812,13 +814,18 @@ public final class Activation extends EntityMailbox {
         return isPassivationRequested;
     }
 
-    /** Returns the number of requests and pipes that a stop would lose. Thread safe; the result may be stale. */
+    /** Returns the number of pipes and queued requests, plus one while busy. Thread safe; the result may be stale. */
     public long unfinishedCount() {
         EntityInstance current = instance;
         long pipes = current == null || current.behavior().resumesOwnWork()
                 ? 0
                 : current.behavior().pendingPipeCount();
-        return pipes + waitingRequests() + (currentRequest() == null ? 0 : 1);
+        boolean mayReplyByTimer = needs(Need.REPLY) && needs(Need.RECENT_USE);
+        boolean isBusy = isPassivationRequested
+                || mayReplyByTimer
+                || lifecycle().isWaitingForStore()
+                || (current != null && current.behavior().sideEffects().isUserCodeRunning());
+        return pipes + waitingRequests() + (isBusy ? 1 : 0);
     }
 
     /** Returns the entity's behavior, or null if it has no instance. Must be called between two inputs. */

@@ -44,6 +44,8 @@ public interface EntityFeature {
         RESIDENCE,
         /** The entity has to be evicted as soon as it is not in use, even if the node has room for it. */
         EVICTION,
+        /** A caller is waiting for a deferred reply. Any thread may ask for this. */
+        REPLY,
         /** A hand-off has to wait a little longer. */
         HAND_OFF_DELAY,
         /** The entity has to write its delivery state before its next input. */

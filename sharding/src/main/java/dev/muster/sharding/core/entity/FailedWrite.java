@@ -3,7 +3,6 @@ package dev.muster.sharding.core.entity;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.Collections;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.Set;
 
 /**
@@ -16,7 +15,7 @@ final class FailedWrite {
     private static final int MAX_ATTEMPTS = 3;
 
     private final long versionBefore;
-    private final Map<RequestDelivery, Integer> attempts = new IdentityHashMap<>(2);
+    private final IdentityHashMap<RequestDelivery, Integer> attempts = new IdentityHashMap<>(2);
     private final Set<RequestDelivery> inDoubt = Collections.newSetFromMap(new IdentityHashMap<>(2));
 
     FailedWrite(long versionBefore) {

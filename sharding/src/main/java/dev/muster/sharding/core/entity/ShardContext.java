@@ -35,6 +35,7 @@ public final class ShardContext {
     private volatile boolean isStopping;
     private volatile long stoppingSinceNanos;
     private volatile boolean isStopped;
+    private volatile boolean servesOnlyRequests;
     private volatile @Nullable Predicate<RequestDelivery> handBack;
     private volatile SiblingWaits siblingWaits = SiblingWaits.NONE;
 
@@ -112,6 +113,15 @@ public final class ShardContext {
     @Nullable
     Predicate<RequestDelivery> handBack() {
         return handBack;
+    }
+
+    public void serveOnlyRequests() {
+        servesOnlyRequests = true;
+    }
+
+    /** Returns whether the node is finishing its last requests, so that entities must start no work by themselves. */
+    public boolean servesOnlyRequests() {
+        return servesOnlyRequests;
     }
 
     public void markStopped() {

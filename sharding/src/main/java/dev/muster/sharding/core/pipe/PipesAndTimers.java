@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the pipes and timers of an entity. Timers end with their instance. The result of a pipe outlives a failure of
  * its instance, unless the entity has been erased or the work has been started again, so this feature serves all
- * instances of an activation and numbers them. Without a node lease, timers and results wait. Not thread safe.
+ * instances of an activation and numbers them. Without a node lease, timers and results wait. So do the
+ * timers of a node that is finishing its last requests, unless a caller may be waiting for one. Not thread safe.
  */
 public final class PipesAndTimers implements EntityFeature {
     public static final Type TYPE = new Type(
@@ -160,7 +161,7 @@ public final class PipesAndTimers implements EntityFeature {
         if (timers == null || !timers.isCurrent(timer)) {
             return;
         }
-        if (!mailbox.hasLease()) {
+        if (!mailbox.hasLease() || (mailbox.shard().servesOnlyRequests() && !mailbox.needs(Need.REPLY))) {
             timers.start(timer, FeatureInput.NO_LEASE_DELAY);
             return;
         }

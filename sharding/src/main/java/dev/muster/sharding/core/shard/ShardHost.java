@@ -57,8 +57,6 @@ public final class ShardHost {
     private volatile Runnable onStopped = () -> {};
     private final CompletableFuture<Void> allEntitiesStopped = new CompletableFuture<>();
 
-    private volatile boolean servesOnlyRequests;
-
     /** Sent to the owner actor when the stopping shard has no active entities left. */
     public enum AllPassivated implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
@@ -282,11 +280,11 @@ public final class ShardHost {
 
     /** Leaves remembered entities, reminders and outboxes to the next owner, because this node is about to stop. */
     public void serveOnlyRequests() {
-        servesOnlyRequests = true;
+        shard.serveOnlyRequests();
     }
 
     private boolean startsStoredWork() {
-        return !shard.isStopping() && !servesOnlyRequests;
+        return !shard.isStopping() && !shard.servesOnlyRequests();
     }
 
     /** Returns the number of pipes, and of requests that are queued or being handled. The result may be stale. */
@@ -369,9 +367,7 @@ public final class ShardHost {
      * until the next call. The time for background work starts over unless an entity is still using it.
      */
     public void passivateWhileServing() {
-        if (!shard.isStopping()) {
-            entities.onShardStopping(activations.values());
-        }
+        serveOnlyRequests();
         if (activations.values().stream().noneMatch(Activation::isPassivationRequested)) {
             shard.markStopping(entities.platform().nanoTime());
         }

@@ -35,7 +35,7 @@ public enum RequestObstacle {
     /** Nobody would pass the request on, so it waits for its turn here. */
     NO_NEXT_OWNER(Fate.WAITS, Fate.WAITS),
 
-    /** The shard is moving, and the sender's node has closed or was removed. */
+    /** The shard is moving, and the sender's node was removed. */
     SENDER_GONE(Fate.MOVES, Fate.REFUSED),
 
     /** The node was downed, or has used up the time for its leave. */

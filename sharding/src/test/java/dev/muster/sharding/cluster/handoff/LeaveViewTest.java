@@ -13,7 +13,7 @@ class LeaveViewTest {
     private static final String TYPE = "Cart";
     private static final List<NodeId> JOINER = List.of(new NodeId("joiner", 1, 1));
 
-    private final LeaveView finishing = new LeaveView(NodeLeave.Phase.FINISHING, Set.of(), Set.of(), Map.of());
+    private final LeaveView finishing = new LeaveView(NodeLeave.Phase.FINISHING, Set.of(), Set.of(), Map.of(), false);
 
     @Test
     void asks_to_a_kept_type_are_refused_although_a_host_has_joined() {

@@ -56,7 +56,7 @@ class NodeLeaveTest {
 
         assertThat(Origin.values())
                 .filteredOn(origin -> first.leave.view().admits(origin, List.of()))
-                .containsExactly(Origin.ACCEPTED_WORK);
+                .containsExactly(Origin.ACCEPTED_WORK, Origin.STORED_MESSAGE);
     }
 
     @Test

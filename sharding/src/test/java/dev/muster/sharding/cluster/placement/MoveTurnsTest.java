@@ -36,4 +36,13 @@ class MoveTurnsTest {
                         HandOffDeadlines.DEFAULT.siblings().toNanos()))
                 .contains("b");
     }
+
+    @Test
+    void a_host_whose_shards_stay_due_passes_its_turn_on() {
+        long limitNanos = HandOffDeadlines.DEFAULT.senders().toNanos();
+        turns.take("Cart", Set.of("a", "b"), false, 0);
+
+        assertThat(turns.take("Cart", Set.of("a", "b"), false, limitNanos - 1)).contains("a");
+        assertThat(turns.take("Cart", Set.of("a", "b"), false, limitNanos)).contains("b");
+    }
 }

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Entity types that differ only in their names. */
+@SuppressWarnings("SameNameButDifferent") // Each entity type has its own requests.
 final class TrivialTypes {
     static final List<Type<?>> ALL = List.of(
             new Type<>(T1.class, T1::new, new T1.Touch()),
