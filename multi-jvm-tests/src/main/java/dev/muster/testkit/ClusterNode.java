@@ -316,7 +316,7 @@ public final class ClusterNode {
      * Makes the node leave the cluster gracefully and waits until its JVM has exited.
      *
      * @throws ProcessPausedException if the node is paused; no stop request has been sent
-     * @throws CallTimeoutException if stopping takes longer than 40 seconds; the JVM has been killed
+     * @throws CallTimeoutException if stopping takes longer than 90 seconds; the JVM has been killed
      */
     public void stop() {
         cluster.recorder().recordAction("stop " + name);

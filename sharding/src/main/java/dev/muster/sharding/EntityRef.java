@@ -78,7 +78,7 @@ public interface EntityRef<E extends Entity<E>> {
      * @throws UnserializableMessage if the request cannot be encoded
      * @throws Overloaded if this node has too many messages queued for the entity, its shard or its node; nothing was
      *     sent
-     * @throws NotOwner if this node has stopped, or the sender is an entity whose node has lost its lease; nothing was
+     * @throws NotOwner if this node is stopping, or the sender is an entity whose node has lost its lease; nothing was
      *     sent
      */
     void tell(Request<E, ?> request);

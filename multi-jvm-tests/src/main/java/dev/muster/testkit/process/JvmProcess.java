@@ -283,7 +283,7 @@ public final class JvmProcess<T extends AutoCloseable> {
      *
      * @throws ProcessPausedException if the process is paused; no stop request has been sent, and it can still be
      *     killed
-     * @throws CallTimeoutException if stopping takes longer than 40 seconds; the process has been killed
+     * @throws CallTimeoutException if stopping takes longer than 90 seconds; the process has been killed
      */
     public void stop() throws InterruptedException {
         client.requireNotPaused();
