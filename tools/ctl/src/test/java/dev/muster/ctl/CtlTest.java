@@ -239,6 +239,7 @@ class CtlTest {
                     "usedBytes":{"queued":0},"refusals":{"queued":0},"droppedAsks":0}},
                   {"member":"busy:1","ready":true,"stuckWorkflows":0,"overload":{"budgetBytes":67108864,
                     "usedBytes":{"queued":12582912,"replay":0,"later-use":1536},"refusals":{"queued":31,"replay":0},
+                    "waitingTells":{"store":9,"rollout":0},
                     "droppedAsks":4,"refusedLateAsks":5,"handedBackRequests":0,"senderPauses":7}}]}""";
 
         CtlRun run = CtlRun.at(url, "status", "--strict");
@@ -249,8 +250,8 @@ class CtlTest {
                         "idle:1 - yes - - 0s - 0B/1.0GiB -",
                         "busy:1 - yes - - 0s - 12MiB/64MiB -",
                         "",
-                        "MEMBER DROPPED-ASKS LATE-ASKS HANDED-BACK PAUSES REFUSED BUDGET-USED",
-                        "busy:1 4 5 - 7 queued=31 queued=12MiB,later-use=1.5KiB");
+                        "MEMBER DROPPED-ASKS LATE-ASKS HANDED-BACK PAUSES REFUSED BUDGET-USED WAITING-TELLS",
+                        "busy:1 4 5 - 7 queued=31 queued=12MiB,later-use=1.5KiB store=9");
         assertThat(run.code()).isZero();
     }
 
