@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -131,6 +132,31 @@ class BackPressureTest {
         isOpen.set(true);
 
         cluster.awaitNotes("restarted", "first", "second");
+    }
+
+    @Test
+    void a_handler_that_starts_outside_work_runs_once_and_later_ones_wait_for_room() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        AtomicInteger charges = new AtomicInteger();
+        fill("paying", failingUntil(isOpen));
+        Run pay = run(self -> {
+            self.pipe(new CompletableFuture<String>(), Note::new);
+            return self.note("charge " + charges.incrementAndGet())
+                    .thenSend(self.other("paying-receiver"), new Note(""))
+                    .thenDone();
+        });
+
+        cluster.entity("paying").tell(new Note("first"));
+        cluster.entity("paying").tell(pay);
+        cluster.entity("paying").tell(pay);
+        CompletionStage<Void> asked = cluster.entity("paying").ask(pay);
+        cluster.kit().advance(Duration.ofMillis(500));
+        int chargesWhileFull = charges.get();
+        isOpen.set(true);
+        cluster.kit().await(asked);
+
+        assertThat(chargesWhileFull).isEqualTo(1);
+        cluster.awaitNotes("paying", "first", "charge 1", "charge 2", "charge 3");
     }
 
     /** Fills an outbox. Only the first message can ever be delivered, and its delivery makes room for one more. */

@@ -28,8 +28,10 @@ import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +68,9 @@ public final class DeliveryTracker {
 
     /** The changes to the delivery state in the write that is in progress. */
     private DeliveryRecord pendingChanges = DeliveryRecord.EMPTY;
+
+    /** The classes of requests that have exceeded the outbox's limit. Null until one has. */
+    private @Nullable Set<Class<?>> overflowingRequests;
 
     private record IdempotentRequest(IdempotencyKey key, Class<?> request) {}
 
@@ -184,13 +189,19 @@ public final class DeliveryTracker {
      * this also runs the reply function, but only after every check that could still prevent the write.
      *
      * @param isFromCaller whether the input is an ask or a tell, which are subject to back-pressure
+     * @param unrepeatableRequest the class of that ask or tell if its handler must not run again, and otherwise null
      * @param trace the trace context to store with new messages and reminders
      * @param applyEvents computes the next state; it runs after those checks, because it may change the state in place
      * @throws WriteAbortedException if the reply function fails or the write exceeds a limit
      * @throws WriteBlockedException if the outbox is full
      */
     public DeliveryRecord prepareWrite(
-            EntityBehavior behavior, Instant now, boolean isFromCaller, String trace, Runnable applyEvents) {
+            EntityBehavior behavior,
+            Instant now,
+            boolean isFromCaller,
+            @Nullable Class<?> unrepeatableRequest,
+            String trace,
+            Runnable applyEvents) {
         pendingChanges = DeliveryRecord.EMPTY;
         long nowMillis = now.toEpochMilli();
         List<DeliveryEntry> entries = new ArrayList<>();
@@ -209,7 +220,7 @@ public final class DeliveryTracker {
             requireErasable();
         } else if (!behavior.pendingDeliveryEntries().isEmpty()) {
             requireReminderLimit(entries);
-            requireOutboxCapacity(entries, isFromCaller, nowMillis);
+            requireOutboxCapacity(entries, isFromCaller, unrepeatableRequest, nowMillis);
         }
         applyEvents.run();
         List<StoredReply> answered = List.of();
@@ -264,7 +275,8 @@ public final class DeliveryTracker {
         return new Reminder(due.name(), next.toEpochMilli(), due.request(), due.recurrence());
     }
 
-    private void requireOutboxCapacity(List<DeliveryEntry> entries, boolean isFromCaller, long nowMillis) {
+    private void requireOutboxCapacity(
+            List<DeliveryEntry> entries, boolean isFromCaller, @Nullable Class<?> unrepeatableRequest, long nowMillis) {
         List<OutgoingMessage> messages = entries.stream()
                 .filter(OutgoingMessage.class::isInstance)
                 .map(OutgoingMessage.class::cast)
@@ -281,13 +293,29 @@ public final class DeliveryTracker {
                 || outbox.hasRoomFor(messages)) {
             return;
         }
-        if (isFromCaller || !outbox.acceptsOverflow(messages, nowMillis)) {
-            throw new WriteBlockedException(
-                    "its outbox has " + outbox.unansweredCount() + " unanswered messages",
-                    false,
-                    () -> outbox.hasRoomFor(messages));
+        if (unrepeatableRequest != null) {
+            overflowingRequests = overflowingRequests == null ? new HashSet<>() : overflowingRequests;
+            overflowingRequests.add(unrepeatableRequest);
+        } else if (isFromCaller || !outbox.acceptsOverflow(messages, nowMillis)) {
+            throw fullOutbox(outbox, messages);
         }
         outbox.recordOverflow(nowMillis);
+    }
+
+    /**
+     * Returns why an ask or a tell has to wait before its handler, or null. The write of a handler that has started
+     * outside work may exceed the outbox's limit, so back-pressure applies to the next request of its class instead.
+     */
+    public @Nullable WriteBlockedException checkBackPressure(Class<?> requestType) {
+        Outbox outbox = overflowingRequests != null && overflowingRequests.contains(requestType) ? outbox() : null;
+        return outbox == null || outbox.hasRoomFor(List.of()) ? null : fullOutbox(outbox, List.of());
+    }
+
+    private static WriteBlockedException fullOutbox(Outbox outbox, List<OutgoingMessage> messages) {
+        return new WriteBlockedException(
+                "its outbox has " + outbox.unansweredCount() + " unanswered messages",
+                false,
+                () -> outbox.hasRoomFor(messages));
     }
 
     private void requireReminderLimit(List<DeliveryEntry> entries) {

@@ -75,6 +75,12 @@ public final class RequestTurn extends Turn {
     }
 
     @Override
+    @Nullable
+    Class<?> unrepeatableRequest() {
+        return hasActedOutside && isFromCaller() ? requestType : null;
+    }
+
+    @Override
     int inputBytes() {
         return delivery.estimatedBytes();
     }
@@ -113,6 +119,13 @@ public final class RequestTurn extends Turn {
 
     /** Runs the handler of the decoded request, and performs its outputs. */
     void handle(Object request) {
+        DeliveryTracker tracker = instance().trackerIfPresent();
+        WriteBlockedException blocked =
+                tracker != null && isFromCaller() ? tracker.checkBackPressure(requestType) : null;
+        if (blocked != null) {
+            block(blocked);
+            return;
+        }
         EntityMailbox mailbox = instance().mailbox();
         ObservedActivity activity =
                 mailbox.entities().observer().startHandling(mailbox.entityId(), request.getClass(), delivery.trace());

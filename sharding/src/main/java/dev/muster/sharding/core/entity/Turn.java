@@ -109,6 +109,13 @@ public class Turn {
         instance.turns().run(this);
     }
 
+    /** Postpones the input without running its handler. Like a blocked write, it ends any group. */
+    final void block(WriteBlockedException reason) {
+        setOutputs(List.of(new BehaviorOutput.Fail(reason)));
+        encodingFailure = reason;
+        instance.turns().run(this);
+    }
+
     /** Undoes the handler instead. */
     public final void discardEffects() {
         instance.turns().discardEffects(this);
@@ -159,6 +166,12 @@ public class Turn {
 
     /** Throws {@link WriteBlockedException} if the input itself keeps the entity from being erased now. */
     void requireErasable() {}
+
+    /** Returns the class of an ask or a tell whose handler has started outside work, and otherwise null. */
+    @Nullable
+    Class<?> unrepeatableRequest() {
+        return null;
+    }
 
     /** Returns the memory of the input that stays charged during its write. */
     int inputBytes() {

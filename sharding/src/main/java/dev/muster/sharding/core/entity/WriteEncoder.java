@@ -88,7 +88,12 @@ final class WriteEncoder {
             instance.storage().backUpState(instance);
         }
         DeliveryRecord changes = tracker.prepareWrite(
-                behavior, typeContext.environment().now(), turn.isFromCaller(), trace, () -> applyEvents(turn, events));
+                behavior,
+                typeContext.environment().now(),
+                turn.isFromCaller(),
+                turn.unrepeatableRequest(),
+                trace,
+                () -> applyEvents(turn, events));
         if (mustCheckReply) {
             ReleaseGate.checkReply(typeContext, changes, requestType);
         }
