@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +35,7 @@ class StopFinishesWorkTest {
 
     private final Queue<Integer> arrived = new ConcurrentLinkedQueue<>();
     private final List<Node> nodes = new ArrayList<>();
+    private final AtomicInteger openPipes = new AtomicInteger();
     private String budget = "10 m";
 
     /** Passes a number on to another entity, alternately from the handler and from {@code onPassivate}. */
@@ -49,6 +51,12 @@ class StopFinishesWorkTest {
         record Fetch(int count) implements Request<Runner, Void> {}
 
         record Bounce() implements Request<Runner, Void> {}
+
+        record Consult(String other) implements Request<Runner, Void> {}
+
+        record Consulted() implements Request<Runner, Void> {}
+
+        record Ping() implements Request<Runner, Void> {}
 
         private final List<Carry> kept = new ArrayList<>();
         private final List<Report> reports = new ArrayList<>();
@@ -81,6 +89,20 @@ class StopFinishesWorkTest {
                         .forEach(number -> pipe(after(60L * number, new Carry(number, 0)), carry -> carry));
                 return done();
             });
+            on(Consult.class, consult -> {
+                openPipes.incrementAndGet();
+                EntityRef<Runner> other = entity(Runner.class, consult.other());
+                pipe(
+                        after(100, new Ping()).thenCompose(other::ask),
+                        reply -> new Consulted(),
+                        failure -> new Consulted());
+                return done();
+            });
+            on(Consulted.class, consulted -> {
+                openPipes.decrementAndGet();
+                return done();
+            });
+            on(Ping.class, ping -> done());
             on(Bounce.class, bounce -> {
                 entity(Runner.class, id().equals("ping") ? "pong" : "ping").tell(bounce);
                 return done();
@@ -171,6 +193,28 @@ class StopFinishesWorkTest {
         closeTogether(nodes);
 
         assertThat(arrived).containsExactlyInAnyOrderElementsOf(numbersBelow(TELLS));
+    }
+
+    @Test
+    void nodes_that_leave_together_finish_the_asks_that_their_entities_pipe_to_each_other() {
+        IntStream.range(0, 3).forEach(index -> start());
+        Random random = new Random(1);
+        Runnable consult = () -> nodes.get(0)
+                .entity(Runner.class, "r" + random.nextInt(TELLS))
+                .tell(new Runner.Consult("r" + random.nextInt(TELLS)));
+        numbersBelow(TELLS)
+                .forEach(number ->
+                        nodes.get(0).entity(Runner.class, "r" + number).await(new Runner.Ping()));
+
+        CompletableFuture<Void> left = inThread(() -> closeTogether(nodes.subList(1, 3)));
+        while (!left.isDone()) {
+            consult.run();
+            LockSupport.parkNanos(2_000_000);
+        }
+        left.join();
+        nodes.get(0).close();
+
+        assertThat(openPipes).hasValue(0);
     }
 
     private static <T> CompletableFuture<T> after(long millis, T value) {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,8 @@ public final class NodeLeave {
 
     /** The state of the node at the time of a {@link #tick}. */
     public interface Conditions {
+        NodeId self();
+
         /** Returns false if the node has been downed, or has never joined. */
         boolean isMember();
 
@@ -220,12 +223,14 @@ public final class NodeLeave {
         switch (phase) {
             case STAYING, ANNOUNCED, LEFT -> {}
             case CHOOSING -> {
-                if (isConfirmed(node) || isStalled(nowNanos, deadlines.stall())) {
+                if ((isConfirmed(node) && hasTurn(nowNanos, node, peer -> true))
+                        || isStalled(nowNanos, deadlines.stall())) {
                     chooseTypes(nowNanos, node);
                 }
             }
             case PREPARING -> {
-                if (isConfirmed(node) || isStalled(nowNanos, deadlines.step())) {
+                if ((isConfirmed(node) || isStalled(nowNanos, deadlines.step()))
+                        && hasTurn(nowNanos, node, peer -> peer.compareTo(node.self()) < 0)) {
                     enter(Phase.HANDING_OFF, nowNanos);
                     handOff(nowNanos, node, outputs);
                 }
@@ -245,6 +250,18 @@ public final class NodeLeave {
                 }
             }
         }
+    }
+
+    /**
+     * A shard that is stopping does not answer other nodes, so two leavers could wait in vain for each other's replies. A
+     * node therefore waits for those that have begun their hand-offs. Of nodes that began together, the lowest goes first.
+     */
+    private boolean hasTurn(long nowNanos, Conditions node, Predicate<NodeId> goesFirst) {
+        return nowNanos - startNanos >= Math.min(deadlines.stall().toNanos(), budgetNanos / 5)
+                || activeLeavers(node).entrySet().stream()
+                        .noneMatch(leaver ->
+                                leaver.getValue().stage() == Stage.HANDING_OFF && goesFirst.test(leaver.getKey()))
+                || !hasEntities(node);
     }
 
     private boolean mustClose(long nowNanos, Conditions node) {

@@ -54,6 +54,11 @@ final class LeaveConditions implements NodeLeave.Conditions {
     }
 
     @Override
+    public NodeId self() {
+        return node.self();
+    }
+
+    @Override
     public boolean isMember() {
         return cluster.isMember();
     }

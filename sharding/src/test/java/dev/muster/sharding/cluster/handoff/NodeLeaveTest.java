@@ -109,6 +109,25 @@ class NodeLeaveTest {
         assertThat(sender.leave.view().hasClosed(first.id)).isFalse();
     }
 
+    @Test
+    void a_leaver_hands_off_its_entities_after_the_one_that_began_earlier() {
+        FakeNode earlier = new FakeNode();
+        FakeNode staying = new FakeNode();
+        first.hasEntity = true;
+        earlier.hasEntity = true;
+        earlier.begin();
+        run(MOMENT);
+        first.begin();
+
+        run(Duration.ofSeconds(5));
+        assertThat(first.outputs).doesNotContain(new Output.RequestHandOff(TYPE));
+        earlier.hasEntity = false;
+        run(MOMENT);
+
+        assertThat(first.outputs).contains(new Output.RequestHandOff(TYPE));
+        assertThat(staying.leave.view().hasClosed(earlier.id)).isTrue();
+    }
+
     private void run(Duration duration) {
         for (long left = duration.toMillis(); left > 0; left -= 10) {
             nowNanos += Duration.ofMillis(10).toNanos();
@@ -147,6 +166,11 @@ class NodeLeaveTest {
                     leave.onConfirmed(report.to(), report.status().stage());
                 }
             }
+        }
+
+        @Override
+        public NodeId self() {
+            return id;
         }
 
         @Override
