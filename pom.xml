@@ -523,6 +523,7 @@
               dev.muster.sharding.cluster,
               dev.muster.sharding.cluster.handoff,
               dev.muster.sharding.cluster.placement,
+              dev.muster.sharding.cluster.reference,
               dev.muster.sharding.cluster.release,
               dev.muster.sharding.cluster.routing,
               dev.muster.sharding.cluster.transport,

@@ -58,12 +58,13 @@ class ShardingLayersTest {
             cluster.transport:       foundation.* cluster.handoff.LeaveStatus
             cluster.release:         foundation.* core.journal core.storage workflow
             cluster.placement:       foundation.* pekko cluster.release core.lifecycle.HandOffDeadlines
+            cluster.reference:       foundation.* core.behavior core.delivery core.entity spi.WorkflowStart
             cluster.routing:         foundation.* core.* workflow cluster.placement cluster.release cluster.transport
-            cluster.routing:         spi.WorkflowStart pekko cluster.handoff
+            cluster.routing:         pekko cluster.handoff cluster.reference
             bridge:                  foundation.* spi core.* limit workflow.* cluster.*
             bridge.startup:          foundation.* pekko core.* limit workflow.* cluster.* bridge
             testkit.simulation:      foundation.* core.* limit workflow.* cluster.release cluster.routing bridge
-            testkit.simulation:      pekko.PluginValues cluster.handoff
+            testkit.simulation:      pekko.PluginValues cluster.handoff cluster.reference
             testkit:                 foundation.* spi core.* workflow testkit.simulation
             """);
 

@@ -3,7 +3,7 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.cluster.routing.EntityGateway;
+import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.schema.EntitySchema;

@@ -4,7 +4,7 @@ import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestOutcome;
-import dev.muster.sharding.cluster.routing.EntityGateway;
+import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.AskRegistry;

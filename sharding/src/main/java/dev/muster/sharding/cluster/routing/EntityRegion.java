@@ -12,6 +12,8 @@ import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.placement.TypePlacement;
+import dev.muster.sharding.cluster.reference.EntityGateway;
+import dev.muster.sharding.cluster.reference.TellRetrier;
 import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.core.entity.DeclaredQueries;
 import dev.muster.sharding.core.entity.EntityTypeContext;

@@ -12,6 +12,7 @@ import dev.muster.sharding.cluster.handoff.RouteOutput;
 import dev.muster.sharding.cluster.handoff.ShardRoute;
 import dev.muster.sharding.cluster.handoff.ShardStopper;
 import dev.muster.sharding.cluster.placement.ShardId;
+import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.cluster.routing.ControlMessage.DrainShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;

@@ -12,6 +12,7 @@ import dev.muster.sharding.cluster.placement.PlacementRoles;
 import dev.muster.sharding.cluster.placement.ShardBalancing;
 import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.placement.TypeRoles;
+import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.cluster.release.MessageRoles;
 import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.QueryLoad;

@@ -2,7 +2,7 @@ package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.cluster.routing.ShardedOutboxSender;
+import dev.muster.sharding.cluster.reference.ShardedOutboxSender;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.entity.OutboxSender;
 import dev.muster.sharding.foundation.request.SuspendedSenders;

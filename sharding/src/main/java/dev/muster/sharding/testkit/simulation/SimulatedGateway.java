@@ -2,8 +2,8 @@ package dev.muster.sharding.testkit.simulation;
 
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
-import dev.muster.sharding.cluster.routing.EntityGateway;
-import dev.muster.sharding.cluster.routing.TellRetrier;
+import dev.muster.sharding.cluster.reference.EntityGateway;
+import dev.muster.sharding.cluster.reference.TellRetrier;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.ShardingStats;

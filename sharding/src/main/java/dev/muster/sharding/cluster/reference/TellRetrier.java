@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.routing;
+package dev.muster.sharding.cluster.reference;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.EntityException;
@@ -62,7 +62,7 @@ public final class TellRetrier implements OneWayReplyTo {
      *
      * @throws Overloaded if it has no room to wait
      */
-    boolean tryQueueBehindReturned(RequestDelivery delivery) {
+    public boolean tryQueueBehindReturned(RequestDelivery delivery) {
         return delivery.isTell() && !lanes.isEmpty() && tryQueue(delivery);
     }
 
@@ -84,12 +84,12 @@ public final class TellRetrier implements OneWayReplyTo {
     }
 
     /** Returns whether a tell is waiting here, or has just been sent again and may come back. */
-    boolean hasWaitingTells() {
+    public boolean hasWaitingTells() {
         return !lanes.isEmpty();
     }
 
     /** Limits the wait to the type's ask timeout, because the rollout may be waiting for this node to leave. */
-    void onLeaving() {
+    public void onLeaving() {
         isLeaving = true;
     }
 
@@ -196,7 +196,7 @@ public final class TellRetrier implements OneWayReplyTo {
     }
 
     /** Counts an undeliverable tell, and logs at most one warning per minute. */
-    void recordDropped(String reason) {
+    public void recordDropped(String reason) {
         gateway.counters().undeliveredRequests.increment();
         long nowNanos = System.nanoTime();
         long lastNanos = lastLoggedNanos.get();

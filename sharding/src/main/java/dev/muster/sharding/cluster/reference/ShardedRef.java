@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.routing;
+package dev.muster.sharding.cluster.reference;
 
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
@@ -45,7 +45,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** An {@link EntityRef} that sends requests through the {@link ShardRouter} of the entity's shard. Thread safe. */
+/** An {@link EntityRef} that sends requests through the {@link EntityGateway.Route} of the entity's shard. Thread safe. */
 public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget, PollTarget, OutsideTarget<E> {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
     private static final Set<String> OWN_TYPES = Set.of(

@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.routing;
+package dev.muster.sharding.cluster.reference;
 
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A node's access to the entities of one type, wherever they run. Entity references and outboxes send through it. An
- * {@link EntityRegion} implements it with the cluster, and the test kits with a simulated network. Thread safe.
+ * {@code EntityRegion} implements it with the cluster, and the test kits with a simulated network. Thread safe.
  */
 public interface EntityGateway extends AskTarget {
     /** Sends requests to the entities of one shard. */

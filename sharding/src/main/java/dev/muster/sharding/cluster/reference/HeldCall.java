@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.routing;
+package dev.muster.sharding.cluster.reference;
 
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.foundation.request.RequestDelivery;

@@ -1,4 +1,4 @@
-package dev.muster.sharding.cluster.routing;
+package dev.muster.sharding.cluster.reference;
 
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestContext;
