@@ -93,7 +93,7 @@ class StopFinishesWorkTest {
                 openPipes.incrementAndGet();
                 EntityRef<Runner> other = entity(Runner.class, consult.other());
                 pipe(
-                        after(100, new Ping()).thenCompose(other::ask),
+                        after(500, new Ping()).thenCompose(other::ask),
                         reply -> new Consulted(),
                         failure -> new Consulted());
                 return done();
