@@ -2,21 +2,16 @@
 "use strict";
 
 function watchEntityViews(signal) {
-  const showFailure = (failure) => showProblemNote("views", "bad", `Failed to update: ${describeFailure(failure)}.`);
-  poll("views", PROBLEM_POLL_MILLIS, signal, showEntityViews, showFailure);
+  watchReport("views", signal, showEntityViews);
 }
 
 function showEntityViews({ total, views, missing }) {
   revealPanel("views", total);
   countProblems("views", views.filter((view) => view.problems.length).length);
-  setText("views-total", `${formatNumber(total)} in the cluster`);
+  setText("views-total", `${formatNumber(total)} ${describeScope(missing)}`);
   setChildren("views", views.map(toViewRow));
   setChildren("views-problems", views.filter((view) => view.problems.length).map(toViewProblemRow));
-  if (missing.length) {
-    showProblemNote("views", "bad", `Incomplete: no report from ${truncate(missing.join(", "))}.`);
-  } else {
-    showProblemNote("views", "", total > views.length ? `and ${formatNumber(total - views.length)} more` : "");
-  }
+  showCompleteness("views", missing, total > views.length ? `and ${formatNumber(total - views.length)} more` : "");
 }
 
 function toViewRow({ name, type, state, lagMillis, failedEntities, worker, problems }) {

@@ -10,9 +10,13 @@ const ALL_CLEAR_BY_REPORT = {
 
 function watchProblems(signal) {
   for (const name of Object.keys(ALL_CLEAR_BY_REPORT)) {
-    const showFailure = (failure) => showProblemNote(name, "bad", `Failed to update: ${describeFailure(failure)}.`);
-    poll(name, PROBLEM_POLL_MILLIS, signal, (report) => showProblems(name, report), showFailure);
+    watchReport(name, signal, (report) => showProblems(name, report));
   }
+}
+
+function watchReport(name, signal, show) {
+  const showFailure = (failure) => showIncomplete(name, `Failed to update: ${describeFailure(failure)}.`);
+  poll(name, PROBLEM_POLL_MILLIS, signal, show, showFailure);
 }
 
 function hideProblems() {
@@ -25,15 +29,27 @@ function hideProblems() {
 function showProblems(name, { total, problems, missing }) {
   revealPanel(name, total);
   countProblems(name, total);
-  setText(`${name}-total`, total ? `${formatNumber(total)} in the cluster` : "in the cluster");
+  setText(`${name}-total`, total ? `${formatNumber(total)} ${describeScope(missing)}` : describeScope(missing));
   element(`${name}-total`).className = total ? "bad" : "";
   setChildren(name, problems.map(toProblemRow));
   const unlisted = total > problems.length ? `and ${formatNumber(total - problems.length)} more` : "";
+  showCompleteness(name, missing, total ? unlisted : ALL_CLEAR_BY_REPORT[name]);
+}
+
+const describeScope = (missing) => (missing.length ? "in the reports received" : "in the cluster");
+
+function showCompleteness(name, missing, noteIfComplete) {
   if (missing.length) {
-    showProblemNote(name, "bad", `Incomplete: no report from ${truncate(missing.join(", "))}.`);
+    showIncomplete(name, `Incomplete: no report from ${truncate(missing.join(", "))}.`);
   } else {
-    showProblemNote(name, "", total ? unlisted : ALL_CLEAR_BY_REPORT[name]);
+    markIncomplete(name, false);
+    showProblemNote(name, "", noteIfComplete);
   }
+}
+
+function showIncomplete(name, note) {
+  markIncomplete(name, true);
+  showProblemNote(name, "bad", note);
 }
 
 function showProblemNote(name, tone, text) {

@@ -4,8 +4,7 @@
 const SUBSCRIBER_LABELS = { watch: "Watches", events: "Entity events", topic: "Topics" };
 
 function watchSubscriptions(signal) {
-  const showFailure = (failure) => showProblemNote("subscriptions", "bad", `Failed to update: ${describeFailure(failure)}.`);
-  poll("subscriptions", PROBLEM_POLL_MILLIS, signal, showSubscriptions, showFailure);
+  watchReport("subscriptions", signal, showSubscriptions);
 }
 
 function showSubscriptions({ subscribers, gaps, failedPolls, sources, missing }) {
@@ -20,10 +19,10 @@ function showSubscriptions({ subscribers, gaps, failedPolls, sources, missing })
   ];
   const toFact = ([label, value]) => createElement("div", "", createElement("dt", "", label), createElement("dd", "", value));
   revealPanel("subscriptions", sum(subscribers) || sum(gaps) || failedPolls);
-  setText("subscriptions-total", `${formatCount(sum(subscribers), "subscriber")} in the cluster`);
+  setText("subscriptions-total", `${formatCount(sum(subscribers), "subscriber")} ${describeScope(missing)}`);
   setChildren("subscriptions-facts", facts.map(toFact));
   setChildren("subscriptions", sources.map(toSourceRow));
-  showProblemNote("subscriptions", "bad", missing.length ? `Incomplete: no report from ${truncate(missing.join(", "))}.` : "");
+  showCompleteness("subscriptions", missing, "");
 }
 
 function toSourceRow({ kind, type, id, subscribers, isFailing, failure }) {

@@ -4,6 +4,8 @@
 const tabs = [...element("tabs").children];
 const panelOf = (tab) => element(tab.getAttribute("aria-controls"));
 const problemCounts = new Map();
+const usedPanels = new Set();
+const incompletePanels = new Set();
 
 /** Opens the tab that the URL's fragment names, or else the first. */
 function showTabs() {
@@ -26,18 +28,43 @@ function openTab(name) {
 }
 
 function revealPanel(name, isUsed) {
-  if (isUsed && element(`${name}-panel`).hidden) {
-    element(`${name}-panel`).hidden = false;
+  if (isUsed) {
+    usedPanels.add(name);
+    showPanel(name);
+  }
+}
+
+function showPanel(name) {
+  const isHidden = !usedPanels.has(name) && !incompletePanels.has(name);
+  if (element(`${name}-panel`).hidden !== isHidden) {
+    element(`${name}-panel`).hidden = isHidden;
     showTabs();
   }
+}
+
+/** A missing report may contain problems, so its panel is shown, and its tab gets a question mark. */
+function markIncomplete(name, isIncomplete) {
+  if (isIncomplete) {
+    incompletePanels.add(name);
+  } else {
+    incompletePanels.delete(name);
+  }
+  showPanel(name);
+  showBadges();
 }
 
 /** Shows a panel's number of problems on its tab, so that a closed tab hides none. */
 function countProblems(name, count) {
   problemCounts.set(name, count);
+  showBadges();
+}
+
+function showBadges() {
   for (const tab of tabs) {
     const total = [...problemCounts].reduce((sum, [panel, problems]) => sum + (panelOf(tab).contains(element(panel)) ? problems : 0), 0);
-    setText(tab.lastElementChild, total ? formatNumber(total) : "");
+    const isIncomplete = [...incompletePanels].some((panel) => panelOf(tab).contains(element(panel)));
+    setText(tab.lastElementChild, (total ? formatNumber(total) : "") + (isIncomplete ? "?" : ""));
+    tab.title = isIncomplete ? "A report is missing" : "";
   }
 }
 
