@@ -11,6 +11,9 @@ import java.time.Duration;
  */
 @Pure
 public record Backoff(long minNanos, long maxNanos) {
+    /** The longest delay after a failure of the store. Work can wait for several in a row when the store returns. */
+    public static final Duration MAX_STORE_DELAY = Duration.ofSeconds(1);
+
     /** The fraction by which jitter may shorten or lengthen a delay. */
     private static final double JITTER = 0.25;
 
@@ -28,6 +31,17 @@ public record Backoff(long minNanos, long maxNanos) {
     /** Returns a backoff that stops growing after it has doubled {@code maxDoublings} times. */
     public static Backoff doubling(long minNanos, int maxDoublings) {
         return new Backoff(minNanos, doubled(minNanos, maxDoublings));
+    }
+
+    /** Returns this backoff limited to {@link #MAX_STORE_DELAY}, for a failure that the store has caused (ADR 96). */
+    public Backoff forStore() {
+        long limitNanos = MAX_STORE_DELAY.toNanos();
+        return new Backoff(Math.min(minNanos, limitNanos), Math.min(maxNanos, limitNanos));
+    }
+
+    /** Counts a failure unless the delay is at its maximum, so that an outage does not inflate a shared count. */
+    public int countFailure(int failures) {
+        return failures > 0 && delayNanos(failures) == maxNanos ? failures : failures + 1;
     }
 
     /** Returns the delay after this many consecutive failures. A count below 1 counts as 1. */

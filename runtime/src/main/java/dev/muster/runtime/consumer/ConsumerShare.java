@@ -428,11 +428,13 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         consumer = attached;
         if (attached == null) {
             consumers.logMissingConsumer(id());
-            closeReaderAndScheduleRetry(new Failure(
-                    Phase.OPENING,
-                    nextStall(
-                            null,
-                            "this node was started without this consumer; register the same consumers on all nodes")));
+            closeReaderAndScheduleRetry(
+                    new Failure(
+                            Phase.OPENING,
+                            nextStall(
+                                    null,
+                                    "this node was started without this consumer; register the same consumers on all nodes")),
+                    BACKOFF);
             return;
         }
         if (election == null) {
@@ -564,17 +566,18 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
                 LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason);
             }
         }
-        closeReaderAndScheduleRetry(new Failure(phase, stall));
+        boolean isStoreFailure = consumer.host().platform().storeOutage().explains(thrown) || phase == Phase.READING;
+        closeReaderAndScheduleRetry(new Failure(phase, stall), isStoreFailure ? BACKOFF.forStore() : BACKOFF);
     }
 
-    private void closeReaderAndScheduleRetry(Failure newFailure) {
+    private void closeReaderAndScheduleRetry(Failure newFailure, Backoff backoff) {
         failure = newFailure;
         attempt = 0;
         reader = null;
         enterPhase(Phase.BACKING_OFF);
         consumers.closeReader(id());
-        consecutiveFailures++;
-        timers().after(RETRY_TIMER, BACKOFF.delay(consecutiveFailures), new TryAgain());
+        consecutiveFailures = backoff.countFailure(consecutiveFailures);
+        timers().after(RETRY_TIMER, backoff.delay(consecutiveFailures), new TryAgain());
         publishReport();
     }
 

@@ -74,6 +74,7 @@ import dev.muster.sharding.cluster.release.OtherMembers;
 import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.release.ReleaseManager;
 import dev.muster.sharding.foundation.subscription.TopicEntity;
+import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.pekko.PekkoVersionCheck;
 import java.io.IOException;
 import java.time.Duration;
@@ -288,6 +289,10 @@ public final class NodeStartup {
                 plan.types().callOnly(),
                 new ShardingSettings(hosting.shards(), hosting.movesAtOnce())));
         StoreAccess.of(system).start(plan.storedTypeNames(), () -> isStoreLost(system), OpenStores.of(system)::probe);
+        Platform.of(system)
+                .storeOutage()
+                .watch(() -> StoreHealth.of(system).faults().stream()
+                        .anyMatch(fault -> fault.kind() != StoreFault.Kind.DAMAGED));
         CommitNoticeActor.start(system);
         StoreEventHistory.of(system).setStore(() -> StoreReaders.openView(system));
         this.releaseManager = new ReleaseManager(system.classicSystem(), plan.protocolHash());

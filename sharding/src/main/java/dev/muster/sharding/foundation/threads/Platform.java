@@ -33,6 +33,9 @@ public interface Platform {
      */
     Duration clockCheckInterval();
 
+    /** Returns what decides whether a retry waits for the store. */
+    StoreOutage storeOutage();
+
     /** Returns a generator that only the calling thread may use. */
     RandomGenerator random();
 
@@ -60,6 +63,7 @@ public interface Platform {
                 new PerSystemExtensionId<>(system -> new Real(NodeThreads.of(system)));
 
         private final CoarseTimeouts timeouts;
+        private final StoreOutage storeOutage = new StoreOutage(System::nanoTime);
 
         private Real(NodeThreads threads) {
             this.timeouts = new CoarseTimeouts(threads);
@@ -83,6 +87,11 @@ public interface Platform {
         @Override
         public Duration clockCheckInterval() {
             return Duration.ofMinutes(1);
+        }
+
+        @Override
+        public StoreOutage storeOutage() {
+            return storeOutage;
         }
 
         @Override

@@ -3,6 +3,7 @@ package dev.muster.sharding.testkit.simulation;
 import com.typesafe.config.Config;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.threads.Platform;
+import dev.muster.sharding.foundation.threads.StoreOutage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -64,6 +65,8 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
 
     /** Longer delays are cut to this, so that adding one to the clock cannot overflow. */
     private static final Duration MAX_DELAY = Duration.ofDays(100 * 365);
+
+    private final StoreOutage storeOutage = new StoreOutage(this::nanoTime);
 
     /** Heartbeats are postponed only after this much quiet, in which an owner notices that its watchers have left. */
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -441,6 +444,11 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     @Override
     public double maxFrequency() {
         return SECOND_NANOS;
+    }
+
+    @Override
+    public StoreOutage storeOutage() {
+        return storeOutage;
     }
 
     @Override
