@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.bridge.TypeProtocols;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -10,6 +11,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
+import org.slf4j.Logger;
 
 /**
  * The serialization allow-list of a set of entity types: every request, reply, event and state that they may send or
@@ -19,6 +21,7 @@ import java.util.List;
  * {@link #requireRollout}. Instances are immutable.
  */
 public final class ProtocolTable {
+    private static final Logger LOG = OneLineLogger.of(ProtocolTable.class);
     private static final int HASH_BYTES = 8;
 
     private final TypeProtocols types;
@@ -72,12 +75,16 @@ public final class ProtocolTable {
      * <p>If the file does not exist, this method writes the current protocol to it. Delete the file after you have
      * rolled out a release, so that the next release is compared with that one.
      *
+     * <p>This method also logs a warning for each component of a durable state or a plan that only one of the releases
+     * has. The other carries its value through edits of the record, and cannot always tell an edit from a replacement.
+     *
      * @param file the protocol of the previous release
      * @throws AssertionError if the releases are incompatible; the message lists each problem and how to fix it
      * @throws UncheckedIOException if the file cannot be read or written
      */
     public void requireRollout(Path file) {
         List<String> baseline = readOrCreateBaseline(file);
+        types.findCarriedComponents(baseline).forEach(message -> LOG.warn("{}", message));
         assertNoProblems(
                 types.findRolloutProblems(baseline),
                 "this release cannot be rolled out over the release described in " + file);

@@ -124,6 +124,10 @@ public final class TypeProtocols {
                         || (typesWithRetention.contains(name) && !baseline.contains(retentionLine(name, false))));
     }
 
+    public List<String> findCarriedComponents(List<String> baseline) {
+        return RolloutCheck.findCarriedComponents(baseline, types.values());
+    }
+
     public List<String> findRollbackProblems(List<String> baseline) {
         return RolloutCheck.findRollbackProblems(
                 baseline,

@@ -115,6 +115,11 @@ public final class WorkflowType implements ProcessType {
     }
 
     @Override
+    public boolean ownsRecord(String name) {
+        return name.startsWith("Workflow.");
+    }
+
+    @Override
     public String discardRefusal() {
         return "the workflow depends on it; use muster ctl workflows skip or muster ctl workflows undo";
     }

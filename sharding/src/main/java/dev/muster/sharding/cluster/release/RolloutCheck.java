@@ -5,6 +5,7 @@ import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.Incompatibility;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.workflow.WorkflowType;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -101,6 +102,43 @@ public final class RolloutCheck {
             }
         }
         return List.copyOf(problems);
+    }
+
+    /** Returns one message for each component of a state or a plan that one of the releases lacks, and would carry through its writes. */
+    public static List<String> findCarriedComponents(
+            Collection<String> previousLines, Collection<TypeProtocol> protocols) {
+        SortedMap<String, EntitySchema> previousSchemas = EntitySchema.parse(previousLines);
+        Set<String> messages = new LinkedHashSet<>();
+        for (TypeProtocol protocol : protocols) {
+            EntitySchema previous = previousSchemas.get(protocol.name());
+            if (previous != null && protocol.isDurable()) {
+                String remedy = protocol.process() == null
+                        ? "give the state the next @Wire(version = ...)"
+                        : "leave the component empty until the previous release can no longer return";
+                findCarried(protocol, protocol.schema(), previous)
+                        .forEach(added ->
+                                messages.add(describeCarried(protocol, "the previous release", added, remedy)));
+                findCarried(protocol, previous, protocol.schema())
+                        .forEach(removed ->
+                                messages.add(describeCarried(protocol, "this release", removed, removed.dropRemedy())));
+            }
+        }
+        return List.copyOf(messages);
+    }
+
+    private static Stream<UnreadComponent> findCarried(
+            TypeProtocol protocol, EntitySchema writer, EntitySchema reader) {
+        return SchemaComparison.findOverlap(writer, reader).unread().stream()
+                .filter(component ->
+                        !reader.declaresDropOf(component) && !protocol.isBuiltInRecord(component.recordName()));
+    }
+
+    private static String describeCarried(
+            TypeProtocol protocol, String release, UnreadComponent component, String remedy) {
+        return protocol.name() + ": " + release + " lacks the component " + component.name() + " of "
+                + component.recordName()
+                + ", and carries its value through every write that looks like an edit; if a handler replaces"
+                + " that record with a similar one that must not get the value, " + remedy;
     }
 
     private static Stream<Incompatibility> findLostSnapshots(

@@ -52,6 +52,9 @@ final class StateStorage implements EntityStorage {
     /** The stored state, as long as it may have components that this release lacks and must keep. */
     private @Nullable EncodedValue storedWithUnknown;
 
+    /** The state before recovery, by which a reset is recognized. Null unless a durable entity has recovered unknown components. */
+    private @Nullable Object initialState;
+
     /** The last state that was encoded, which the next member of a group continues before it is stored. */
     private @Nullable MergedState lastEncoded;
 
@@ -103,7 +106,7 @@ final class StateStorage implements EntityStorage {
     @Override
     public EncodedWrite save(Object state, Supplier<DeliveryRecord> deliveryState) {
         EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
-        EncodedValue merged = keepUnknownComponents(encoded);
+        EncodedValue merged = keepUnknownComponents(state, encoded);
         StoredState stored = new StoredState(merged == null ? encoded : merged, deliveryState.get());
         lastEncoded = storedWithUnknown == null ? null : new MergedState(state, merged);
         Supplier<CompletableFuture<?>> write = () -> {
@@ -117,12 +120,14 @@ final class StateStorage implements EntityStorage {
     }
 
     @SuppressWarnings("ReferenceEquality") // A write that was discarded leaves the entity with its previous object.
-    private @Nullable EncodedValue keepUnknownComponents(EncodedValue next) {
+    private @Nullable EncodedValue keepUnknownComponents(Object state, EncodedValue next) {
         boolean isContinued =
                 lastEncoded != null && instance != null && instance.behavior().state() == lastEncoded.state();
         EncodedValue previous = lastEncoded != null && isContinued ? lastEncoded.merged() : storedWithUnknown;
         try {
-            return previous == null ? null : type.rollout().keepUnknownComponents(type.protocol(), previous, next);
+            return previous == null
+                    ? null
+                    : type.rollout().keepUnknownComponents(type.protocol(), previous, next, isInitial(state));
         } catch (ReleaseMismatchException refused) {
             if (!hasLoggedRefusal) {
                 hasLoggedRefusal = true;
@@ -171,6 +176,10 @@ final class StateStorage implements EntityStorage {
         if (patchLog != null) {
             patchLog.close();
         }
+    }
+
+    private boolean isInitial(Object state) {
+        return initialState != null && type.protocol().isSameState(initialState, state);
     }
 
     private void setLastState(Object state, StoredState stored) {
@@ -259,6 +268,9 @@ final class StateStorage implements EntityStorage {
     private void decodeInto(Instance instance, StoredState stored) {
         Decoded decoded = type.protocol().decodeState(stored.state());
         storedWithUnknown = decoded.findIgnored(any -> true).isPresent() ? stored.state() : null;
+        initialState = storedWithUnknown != null && type.protocol().process() == null
+                ? instance.behavior().state()
+                : null;
         Object state = decoded.valueEvenIfPartial();
         setLastState(state, stored);
         instance.behavior().restoreState(state);

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A record continues the one that had its name or key, or an equal element of its list or set. A record that has
  * left its place continues as an equal one that has appeared in a new place. In every other case in which a record may
  * live on, nothing shows where, so the write is refused if that would lose or misplace a newer release's value.
+ *
+ * <p>The same applies to a record that looks {@linkplain RecordReplacement replaced}, to a state that was reset, and to
+ * all records inside them. They inherit nothing, but the write may have been an edit, so the value is not dropped either.
  */
 final class PreservedComponents {
     private final String storedName;
@@ -46,13 +49,15 @@ final class PreservedComponents {
      * @param isKept selects those to copy
      * @param isRequired selects the values that must not be lost
      * @param hasPlace selects those that a newer release is known to have
+     * @param isBuiltIn selects the names of Muster's own records, which no handler replaces
      */
     record Rules(
             Predicate<UnreadComponent> isKept,
             BiPredicate<UnreadComponent, JsonNode> isRequired,
-            Predicate<UnreadComponent> hasPlace) {}
+            Predicate<UnreadComponent> hasPlace,
+            Predicate<String> isBuiltIn) {}
 
-    private record Step(StoredPart stored, StoredPart next) {}
+    private record Step(StoredPart stored, StoredPart next, boolean isReplaced) {}
 
     /** @param map identifies the map of which the part is a value; null if it is not one */
     private record Placed(StoredPart part, @Nullable Object map) {}
@@ -84,58 +89,70 @@ final class PreservedComponents {
     /**
      * Adds the unknown components of {@code stored} to {@code next}, and returns whether there were any.
      *
+     * @param isInitial whether {@code next} equals the entity's initial state
      * @throws ReleaseMismatchException if a required value has no certain place in {@code next}
      */
-    static boolean copy(String storedName, StoredPart stored, StoredPart next, Rules rules) {
+    static boolean copy(String storedName, StoredPart stored, StoredPart next, boolean isInitial, Rules rules) {
         PreservedComponents copier = new PreservedComponents(storedName, rules);
-        copier.continueAt(stored, next);
+        copier.continueAt(stored, next, isInitial && !stored.knownContent().equals(next.knownContent()));
         copier.followMoves(stored);
         return copier.hasCopied;
     }
 
-    private void continueAt(StoredPart stored, StoredPart next) {
+    private void continueAt(StoredPart stored, StoredPart next, boolean isInReplaced) {
         if (stored.shape() instanceof ValueShape.Struct && next.shape() instanceof ValueShape.Struct) {
-            if (stored.knownContent().equals(next.knownContent())) {
-                copyOwnValues(stored, next);
+            boolean isEqual = stored.knownContent().equals(next.knownContent());
+            boolean isReplaced = isInReplaced
+                    || (!isEqual
+                            && !rules.isBuiltIn().test(nameOf(stored))
+                            && RecordReplacement.isReplaced(stored, next));
+            if (isEqual) {
+                copyOwnValues(stored, next, isReplaced);
             } else {
-                changed.add(new Step(stored, next));
+                changed.add(new Step(stored, next, isReplaced));
             }
-            continueChildren(stored, next, null);
+            continueChildren(stored, next, null, isReplaced);
         } else if (!stored.shape().equals(next.shape())) {
             lost.add(new Placed(stored, null));
             gained.add(new Placed(next, null));
         } else if (stored.shape() instanceof ValueShape.Sequence) {
-            continueElements(stored, next);
+            continueElements(stored, next, isInReplaced);
         } else {
-            continueChildren(stored, next, new Object());
+            continueChildren(stored, next, new Object(), isInReplaced);
         }
     }
 
     /** Another variant of a sealed type gets only the components that the newer release has given it too. */
-    private void copyOwnValues(StoredPart stored, StoredPart next) {
+    private void copyOwnValues(StoredPart stored, StoredPart next, boolean isReplaced) {
         Predicate<UnreadComponent> isCopied = stored.shape().equals(next.shape()) ? rules.isKept() : rules.hasPlace();
         stored.unknownComponents().forEach((name, value) -> {
-            if (isCopied.test(new UnreadComponent(storedName, nameOf(next), name))) {
+            UnreadComponent component = new UnreadComponent(storedName, nameOf(next), name);
+            if (!isCopied.test(component)) {
+                return;
+            }
+            if (!isReplaced) {
                 ((ObjectNode) next.value()).set(name, value);
                 hasCopied = true;
+            } else if (rules.isRequired().test(component, value)) {
+                throw refusalOf(component);
             }
         });
     }
 
-    private void continueChildren(StoredPart stored, StoredPart next, @Nullable Object map) {
+    private void continueChildren(StoredPart stored, StoredPart next, @Nullable Object map, boolean isInReplaced) {
         Map<String, StoredPart> successors = next.children();
         stored.children().forEach((name, child) -> {
             StoredPart successor = successors.remove(name);
             if (successor == null) {
                 lost.add(new Placed(child, map));
             } else {
-                continueAt(child, successor);
+                continueAt(child, successor, isInReplaced);
             }
         });
         successors.values().forEach(child -> gained.add(new Placed(child, map)));
     }
 
-    private void continueElements(StoredPart stored, StoredPart next) {
+    private void continueElements(StoredPart stored, StoredPart next, boolean isInReplaced) {
         Map<String, Deque<StoredPart>> successors =
                 groupBy(StoredPart::identity, next.children().values());
         groupBy(StoredPart::identity, stored.children().values()).forEach((content, equal) -> {
@@ -144,7 +161,7 @@ final class PreservedComponents {
                 requireInterchangeable(equal);
             }
             while (!equal.isEmpty() && !remaining.isEmpty()) {
-                continueAt(equal.remove(), remaining.remove());
+                continueAt(equal.remove(), remaining.remove(), isInReplaced);
             }
             equal.forEach(part -> lost.add(new Placed(part, null)));
         });
@@ -199,7 +216,7 @@ final class PreservedComponents {
                     requireNoValueIn(equal.element()); // Its key has changed, or the new entry is equal by chance.
                 }
                 moved.add(equal.element().value());
-                continueAt(equal.remove(), record);
+                continueAt(equal.remove(), record, false);
                 return false;
             });
         }
@@ -237,7 +254,7 @@ final class PreservedComponents {
                     || gone.contains(step.next().knownContent())) {
                 requireNoValueIn(step.stored());
             } else {
-                copyOwnValues(step.stored(), step.next());
+                copyOwnValues(step.stored(), step.next(), step.isReplaced());
             }
         }
     }

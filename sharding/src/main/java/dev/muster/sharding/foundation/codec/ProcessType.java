@@ -37,6 +37,9 @@ public interface ProcessType {
     /** Returns whether the process has set a reminder for its own use. */
     boolean ownsReminder(String name);
 
+    /** Returns whether the record with a wire name is Muster's own, and not the application's. */
+    boolean ownsRecord(String name);
+
     /** Returns the reason why an operator must not discard the process's own messages and reminders. */
     String discardRefusal();
 }

@@ -178,9 +178,11 @@ public final class RolloutGuard {
      * Returns a new state with the components that the stored one has and this release lacks, or null if there are
      * none. A removed component is kept only during a rollout, and only where that is possible.
      *
+     * @param isInitial whether the new state equals the entity's initial one
      * @throws ReleaseMismatchException if the new state would lose a value of a newer release
      */
-    public @Nullable EncodedValue keepUnknownComponents(TypeProtocol protocol, EncodedValue stored, EncodedValue next) {
+    public @Nullable EncodedValue keepUnknownComponents(
+            TypeProtocol protocol, EncodedValue stored, EncodedValue next, boolean isInitial) {
         StoredPart source = protocol.parseState(stored);
         StoredPart target = protocol.parseState(next);
         BiPredicate<UnreadComponent, JsonNode> isRequired =
@@ -199,8 +201,9 @@ public final class RolloutGuard {
                 component -> isKnownNewer(protocol, component)
                         || (isInProgress() && !protocol.schema().declaresDropOf(component)),
                 isRequired,
-                component -> isKnownNewer(protocol, component));
-        return PreservedComponents.copy(stored.name(), source, target, rules)
+                component -> isKnownNewer(protocol, component),
+                protocol::isBuiltInRecord);
+        return PreservedComponents.copy(stored.name(), source, target, isInitial, rules)
                 ? new EncodedValue(next.name(), WireCodec.encodeTree(target.value()))
                 : null;
     }

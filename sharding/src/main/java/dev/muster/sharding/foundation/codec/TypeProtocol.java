@@ -470,6 +470,22 @@ public final class TypeProtocol {
         return states.encodeCurrent(name, value, TypeCodec::encode);
     }
 
+    /** Returns whether two states have the same content, whatever their {@code equals} does; false if one cannot be encoded. */
+    public boolean isSameState(Object first, Object second) {
+        try {
+            return parseState(encodeStateUnchecked(first))
+                    .knownContent()
+                    .equals(parseState(encodeStateUnchecked(second)).knownContent());
+        } catch (UnserializableMessage neverStored) {
+            return false;
+        }
+    }
+
+    /** Returns whether the record with a wire name is part of Muster's own state of a process. */
+    public boolean isBuiltInRecord(String recordName) {
+        return process != null && process.ownsRecord(recordName);
+    }
+
     StoredPart parseState(EncodedValue stored) {
         return states.parse(stored);
     }

@@ -129,7 +129,7 @@ class BeanDefaultsRolloutTest {
         Old.State old = (Old.State) OLD.decodeState(stored).valueEvenIfPartial();
         change.accept(old);
         EncodedValue next = OLD.encodeState(old);
-        EncodedValue kept = guard.keepUnknownComponents(OLD, stored, next);
+        EncodedValue kept = guard.keepUnknownComponents(OLD, stored, next, false);
         return kept == null ? next : kept;
     }
 

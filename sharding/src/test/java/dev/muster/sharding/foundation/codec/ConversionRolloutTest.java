@@ -101,8 +101,8 @@ class ConversionRolloutTest {
         old.friends().get(new Old.Key(1)).name = "bob";
         EncodedValue next = OLD.encodeState(new Old.State(
                 old.customer(), old.waited().toBuilder().setValue(9).build(), old.friends()));
-        New.State read = (New.State)
-                NEW.decodeState(guard.keepUnknownComponents(OLD, stored, next)).valueEvenIfPartial();
+        New.State read = (New.State) NEW.decodeState(guard.keepUnknownComponents(OLD, stored, next, false))
+                .valueEvenIfPartial();
 
         assertThat(read.customer()).extracting("name", "email").containsExactly("anna", "a@example.com");
         assertThat(read.friends().get(key)).extracting("name", "email").containsExactly("bob", "b@example.com");

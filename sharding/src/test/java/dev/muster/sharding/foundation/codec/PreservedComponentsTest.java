@@ -213,7 +213,7 @@ class PreservedComponentsTest {
                 .componentHistory(first.schema(), List.of(first)));
         EncodedValue encoded = first.encodeState(next);
         return (SecondLot.State) second.decodeState(Objects.requireNonNullElse(
-                        guard.keepUnknownComponents(first, second.encodeState(stored), encoded), encoded))
+                        guard.keepUnknownComponents(first, second.encodeState(stored), encoded, false), encoded))
                 .valueEvenIfPartial();
     }
 
@@ -233,6 +233,6 @@ class PreservedComponentsTest {
     private static EncodedValue overwrite(Second.Content stored, First.Content next) {
         RolloutGuard guard = new RolloutGuard();
         guard.update(null, true);
-        return guard.keepUnknownComponents(FIRST, SECOND.encodeState(stored), FIRST.encodeState(next));
+        return guard.keepUnknownComponents(FIRST, SECOND.encodeState(stored), FIRST.encodeState(next), false);
     }
 }
