@@ -39,19 +39,22 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
  * Plays rollouts, canaries and rollbacks of a {@link DrawnLineage} on one store. Each acknowledged value must reach
  * recovery, a view and a consumer unchanged. A release or a write may be refused instead, and a consumer may wait until
- * the newest release serves.
+ * the newest release serves. Handlers also replace records, and no reader may find a value that the last write of its
+ * record did not have.
  */
 final class DrawnHistory implements AutoCloseable {
     private static final Config CONFIG = ConfigFactory.defaultReference();
 
     private final RandomGenerator random;
     private final RandomGenerator consumerLag;
+    private final RandomGenerator replacements;
     private final Storage storage;
     private final List<Release> releases = new ArrayList<>();
     private final MemoryContractStore contracts = new MemoryContractStore();
@@ -62,6 +65,9 @@ final class DrawnHistory implements AutoCloseable {
 
     /** By their keys, each of which begins with the id of its entity. */
     private final Map<String, Object> acknowledged = new TreeMap<>();
+
+    /** The values of all writes, by the key in their event. That of a replacement has a suffix, as in {@code b3#7}. */
+    private final Map<String, Object> eventValues = new HashMap<>();
 
     private final Map<String, Long> consumerOffsets = new HashMap<>();
     private final Set<String> givenUp = new HashSet<>();
@@ -76,6 +82,7 @@ final class DrawnHistory implements AutoCloseable {
     DrawnHistory(Storage storage, List<Compiled> lineage, long seed, Map<String, Integer> counts) {
         this.random = new SplittableRandom(seed);
         this.consumerLag = new SplittableRandom(~seed);
+        this.replacements = new SplittableRandom(seed).split();
         this.storage = storage;
         this.counts = counts;
         lineage.forEach(compiled -> releases.add(new Release(releases.size(), compiled)));
@@ -175,6 +182,11 @@ final class DrawnHistory implements AutoCloseable {
                 read(List.copyOf(acknowledged.keySet()).get(random.nextInt(acknowledged.size())));
             }
         }
+        for (String key : List.copyOf(acknowledged.keySet())) {
+            if (replacements.nextInt(4) == 0) {
+                replace(key);
+            }
+        }
         if (consumerLag.nextBoolean()) { // Otherwise it may get these events on another release.
             consume();
         }
@@ -205,11 +217,43 @@ final class DrawnHistory implements AutoCloseable {
         Object received = DrawnValue.componentOf(
                 storage == Storage.WORKFLOW ? DrawnValue.componentOf(request, 0) : request,
                 storage == Storage.WORKFLOW ? 0 : 1);
-        acknowledged.put(key, valueOf(received));
-        if (running.compiled.edition().legacy() == null) {
-            firstVersionValues.add(acknowledged.get(key));
-        }
+        acknowledge(key, key, received);
         requireSame(value, acknowledged.get(key), Reader.HANDLER, key + " in the handler");
+    }
+
+    /** Puts an unrelated record in the place of a stored one, if its type has one. */
+    private void replace(String key) {
+        Compiled release = running.compiled;
+        DrawnType root = release.edition().root();
+        Parts previous = (Parts) readView(key);
+        Object object = Stream.generate(() -> release.values().toObject(root, DrawnValue.draw(root, replacements)))
+                .limit(20)
+                .filter(drawn -> DrawnValue.replaces((Parts) valueOf(drawn), previous))
+                .findFirst()
+                .orElse(null);
+        if (object == null) {
+            return;
+        }
+        trace.append("\n    replace " + key + " with " + object);
+        String eventKey = key + "#" + eventValues.size();
+        Object request = storage == Storage.WORKFLOW
+                ? release.newRequest("Touch", object)
+                : release.newRequest("Add", eventKey, object);
+        if (ask(idOf(key), request).isPresent()) {
+            count("replaced record");
+            acknowledge(key, eventKey, object);
+        } else {
+            count("refused replacement");
+        }
+    }
+
+    private void acknowledge(String key, String eventKey, Object object) {
+        Object value = valueOf(object);
+        acknowledged.put(key, value);
+        eventValues.put(eventKey, value);
+        if (running.compiled.edition().legacy() == null) {
+            firstVersionValues.add(value);
+        }
     }
 
     private String idOf(String key) {
@@ -223,13 +267,18 @@ final class DrawnHistory implements AutoCloseable {
     private void read(String key) {
         trace.append("\n    read ").append(key);
         if (storage == Storage.WORKFLOW) {
-            ask(key, running.compiled.newRequest("Touch")); // It stores the plan again.
+            ask(key, running.compiled.newRequest("Touch", (Object) null)); // It stores the plan again.
         } else {
             Map<?, ?> all = (Map<?, ?>)
                     ask(idOf(key), running.compiled.newRequest("Get")).orElse(null);
             require(all != null, "the entity does not start");
             requireSame(acknowledged.get(key), valueOf(all.get(key)), Reader.STATE, key + " in the entity");
         }
+        readView(key);
+    }
+
+    /** Checks and returns the value that a view gets. */
+    private Object readView(String key) {
         Object state = new CommittedStates(context())
                 .read(idOf(key), new ViewSource(), null, version -> {})
                 .state();
@@ -237,6 +286,7 @@ final class DrawnHistory implements AutoCloseable {
                 ? DrawnValue.componentOf(workflow.plan(), 0)
                 : ((Map<?, ?>) DrawnValue.componentOf(state, 0)).get(key);
         requireSame(acknowledged.get(key), valueOf(row), Reader.STATE, key + " in the view");
+        return valueOf(row);
     }
 
     /** Passes each new event once, and returns false if the consumer has to wait. */
@@ -256,7 +306,7 @@ final class DrawnHistory implements AutoCloseable {
                     }
                     String key = (String) DrawnValue.componentOf(event, 0);
                     requireSame(
-                            acknowledged.get(key),
+                            eventValues.get(key),
                             valueOf(DrawnValue.componentOf(event, 1)),
                             Reader.CONSUMER,
                             key + " in the consumer");
@@ -286,8 +336,11 @@ final class DrawnHistory implements AutoCloseable {
                 return;
             }
             Set<String> keys = new TreeSet<>(before.byKey().keySet());
-            keys.addAll(after.byKey().keySet());
             keys.removeAll(before.recordId() == 0 ? Set.of() : givenUp);
+            // A component that was given up may lose its value, but must not gain one either.
+            after.byKey().keySet().stream()
+                    .filter(key -> !before.byKey().containsKey(key))
+                    .forEach(keys::add);
             for (String key : keys) {
                 Object part = before.byKey().get(key);
                 if (!before.byKey().containsKey(key)) {

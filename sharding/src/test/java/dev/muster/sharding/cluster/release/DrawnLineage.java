@@ -50,7 +50,7 @@ public final class DrawnLineage {
                 VERSION public record State(Map<String, ROOT> allCOUNT_TYPE) {
                     State with(String key, ROOT value) {
                         Map<String, ROOT> next = new TreeMap<>(all);
-                        next.put(key, value);
+                        next.put(key.split("#")[0], value);
                         return new State(nextCOUNT_NEXT);
                     }
                 }
@@ -96,10 +96,11 @@ public final class DrawnLineage {
             public class SELF {
                 TYPES
                 public record Plan(ROOT value, int touches) {}
-                public record Touch() implements Request<Store, Void> {}
+                public record Touch(ROOT replacement) implements Request<Store, Void> {}
                 public static class Store extends Workflow<Store, Plan> {
                     public Store() {
-                        waitFor("touch", Touch.class).keep((plan, touch) -> new Plan(plan.value(), plan.touches() + 1)).next("touch");
+                        waitFor("touch", Touch.class).keep((plan, touch) -> new Plan(
+                                touch.replacement() == null ? plan.value() : touch.replacement(), plan.touches() + 1)).next("touch");
                     }
                 }
                 public static Object start(ROOT value) { return Store.start(new Plan(value, 0)); }

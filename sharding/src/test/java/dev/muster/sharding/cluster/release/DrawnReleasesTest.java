@@ -56,6 +56,8 @@ class DrawnReleasesTest {
                         "refused release",
                         "refused request",
                         "refused write",
+                        "replaced record",
+                        "refused replacement",
                         "waiting consumer");
         assertThat(counts.get("rollout")).isGreaterThan(counts.get("refused release"));
     }

@@ -81,6 +81,31 @@ record DrawnValue(ClassLoader loader, String prefix) {
         return new Parts(type.id(), parts, false);
     }
 
+    /** Returns whether a record overwrites several values of another and keeps none, so that it is evidently no edit. */
+    static boolean replaces(Parts next, Parts previous) {
+        return !overlaps(previous, next)
+                && previous.byKey().values().stream()
+                                .filter(DrawnValue::hasContent)
+                                .count()
+                        > 1;
+    }
+
+    private static boolean overlaps(Object first, Object second) {
+        if (first instanceof Parts left && second instanceof Parts right) {
+            return left.byKey().keySet().stream()
+                    .filter(right.byKey()::containsKey)
+                    .anyMatch(key -> left.recordId() == 0
+                            || overlaps(left.byKey().get(key), right.byKey().get(key)));
+        }
+        return first != null && first.equals(second);
+    }
+
+    private static boolean hasContent(Object value) {
+        return value instanceof Parts parts
+                ? parts.byKey().values().stream().anyMatch(DrawnValue::hasContent)
+                : value instanceof Leaf leaf && !leaf.isZero() && !leaf.text().isEmpty();
+    }
+
     Object toObject(DrawnType type, Object value) {
         if (value == null) {
             return type.kind() == Kind.OPTIONAL
