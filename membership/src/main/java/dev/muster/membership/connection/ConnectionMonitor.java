@@ -35,6 +35,7 @@ public final class ConnectionMonitor implements Extension {
     /** Carries the acknowledgment in its stamp. */
     static final ControlFrame ANSWER = ControlFrame.of(new byte[1]);
 
+    private static final String OUTBOUND_LANES = "pekko.remote.artery.advanced.outbound-lanes";
     private static final String NOBODY = "/system/muster-connections";
 
     private final ExtendedActorSystem system;
@@ -56,6 +57,12 @@ public final class ConnectionMonitor implements Extension {
     /** Starts monitoring, if the actor system uses Artery. Must be called at most once. */
     public void start(Duration nodeLease) {
         Artery.of(system).ifPresent(transport -> {
+            if (system.settings().config().getInt(OUTBOUND_LANES) > 1) {
+                LOG.warn(
+                        "The setting {} is above 1, so a message connection that dies silently is not replaced, and"
+                                + " messages to that node stall until TCP gives up; set it to 1",
+                        OUTBOUND_LANES);
+            }
             selfUid = transport.selfUid();
             lease = nodeLease;
             artery = transport;
@@ -166,7 +173,7 @@ public final class ConnectionMonitor implements Extension {
         int sent = connection.sent.get();
         boolean areNodesReady = hasAnswered && !connection.isSerializing;
         Action action = connection.progress.tick(sent, acknowledged, connection.maxBytes.getAndSet(0), areNodesReady);
-        if (action == Action.REPLACE) {
+        if (action == Action.REPLACE && link.canAbort(connection.isControl)) {
             connection.generation.incrementAndGet();
             link.abort(connection.isControl);
             replacements.increment();

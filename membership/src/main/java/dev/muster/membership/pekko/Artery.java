@@ -131,6 +131,11 @@ public final class Artery {
                     && System.nanoTime() - state.lastUsedTimestamp().get() < maxIdleNanos;
         }
 
+        /** Artery keeps no kill switch for a message stream that has several outbound lanes. */
+        public boolean canAbort(boolean isControl) {
+            return isControl || association.settings().Advanced().OutboundLanes() == 1;
+        }
+
         /** Returns an object that changes with every attempt to open the control connection; null before the first. */
         public @Nullable SharedKillSwitch controlConnection() {
             return association.associationState().controlIdleKillSwitch();

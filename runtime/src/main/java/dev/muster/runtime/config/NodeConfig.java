@@ -252,6 +252,8 @@ public final class NodeConfig {
             Map.entry("pekko.actor.provider", "cluster"),
             Map.entry("pekko.actor.allow-java-serialization", "off"),
             Map.entry("pekko.remote.artery.enabled", "on"),
+            // With several lanes, Artery has no way to close a dead message connection.
+            Map.entry(ARTERY + "outbound-lanes", 1),
             Map.entry("pekko.cluster.seed-nodes", List.of()),
             // These two classes keep their former names, because members of earlier releases compare them on join.
             Map.entry(

@@ -17,6 +17,7 @@ import dev.muster.runtime.config.ConfigWarnings;
 import dev.muster.runtime.config.NodeConfig;
 import dev.muster.runtime.config.OwnAddress;
 import dev.muster.runtime.config.PersistencePluginCheck;
+import dev.muster.runtime.config.RiskyPekkoSettings;
 import dev.muster.runtime.config.SettingsReader;
 import dev.muster.runtime.config.StoreSelection;
 import dev.muster.runtime.feature.NodeFeature;
@@ -119,6 +120,7 @@ public record StartupPlan(
                     .forEach(LOG::warn);
             ConfigWarnings.forOverriddenPekkoSettings(ConfigFactory.parseMap(builderSettings), application, config)
                     .forEach(LOG::warn);
+            RiskyPekkoSettings.findWarnings(config).forEach(LOG::warn);
             ConfigWarnings.forUnusedWebTls(settings, merged).forEach(LOG::warn);
             ConfigWarnings.forUnusedPostgresqlSettings(settings, merged, dataSource != null)
                     .forEach(LOG::warn);

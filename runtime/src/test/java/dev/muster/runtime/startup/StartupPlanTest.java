@@ -9,6 +9,7 @@ import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.config.ConfigWarnings;
+import dev.muster.runtime.config.RiskyPekkoSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -194,6 +195,28 @@ class StartupPlanTest {
                         application,
                         plan("muster.port", "7356").config()))
                 .isEmpty();
+    }
+
+    @Test
+    void keeps_one_outbound_lane_and_has_no_risky_setting_by_default() {
+        Config config = plan("pekko.remote.artery.advanced.outbound-lanes", "4").config();
+
+        assertThat(config.getInt("pekko.remote.artery.advanced.outbound-lanes")).isEqualTo(1);
+        assertThat(RiskyPekkoSettings.findWarnings(config)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "pekko.cluster.sharding.handoff-timeout, 10s, drops its tells",
+        "pekko.cluster.multi-data-center.self-data-center, east, once in each data center",
+        "pekko.coordinated-shutdown.phases.muster-leave.enabled, off, loses accepted tells"
+    })
+    void names_the_consequence_of_a_pekko_setting_that_breaks_a_guarantee(
+            String key, String value, String consequence) {
+        assertThat(RiskyPekkoSettings.findWarnings(plan(key, value).config()))
+                .singleElement()
+                .asString()
+                .contains(key, consequence);
     }
 
     private static StartupPlan plan(String key, String value) {
