@@ -1,12 +1,16 @@
 package dev.muster.simulation.downing;
 
 import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
+import java.util.function.Consumer;
 
 /** Checks the promise of one owner throughout a run, and throws a {@link DowningViolationException} if it is broken. */
 final class OwnershipChecker {
     private final DowningWorld world;
     private long fencedNodes;
     private long removedNodes;
+    private Consumer<String> onLeaseOutsideCluster = problem -> {
+        throw violation(problem);
+    };
 
     OwnershipChecker(DowningWorld world) {
         this.world = world;
@@ -36,6 +40,11 @@ final class OwnershipChecker {
         }
     }
 
+    /** Replaces the violation for a lease that another cluster disregards, so that a test can examine what follows. */
+    void onLeaseOutsideCluster(Consumer<String> check) {
+        onLeaseOutsideCluster = check;
+    }
+
     boolean isFencedOrRemoved(int nodeIndex) {
         return BitMasks.contains(fencedNodes | removedNodes, nodeIndex);
     }
@@ -49,7 +58,7 @@ final class OwnershipChecker {
             throw violation("node " + node.nodeIndex + " has resumed after it was fenced");
         }
         if (BitMasks.contains(removedNodes, node.nodeIndex)) {
-            throw violation("node " + node.nodeIndex + " has a lease after it was removed");
+            onLeaseOutsideCluster.accept("node " + node.nodeIndex + " has a lease after it was removed");
         }
         if (node.hostedShardsMask() == 0 || (world.formationSetup != null && !world.formationSetup.hasStore())) {
             return;
@@ -64,7 +73,8 @@ final class OwnershipChecker {
     private void checkPair(SimulatedDowningNode node, SimulatedDowningNode other) {
         if ((node.daemon.gossip().members() & other.daemon.gossip().members()) == 0) {
             if (!onlyAnswersReads(node) && !onlyAnswersReads(other)) {
-                throw violation("nodes " + node.nodeIndex + " and " + other.nodeIndex + " act for two clusters");
+                onLeaseOutsideCluster.accept(
+                        "nodes " + node.nodeIndex + " and " + other.nodeIndex + " act for two clusters");
             }
         } else if ((other.hostedShardsMask() & node.hostedShardsMask()) != 0) {
             throw violation("nodes " + node.nodeIndex + " and " + other.nodeIndex + " both act for the same shard");

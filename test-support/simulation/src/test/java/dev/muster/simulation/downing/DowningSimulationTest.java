@@ -12,6 +12,7 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,6 +66,32 @@ class DowningSimulationTest {
                     .as("seed %d", seed)
                     .isEmpty();
         }
+    }
+
+    /** Pekko removes an unreachable exiting member without a quorum, so the last two can each remove the other. */
+    @Test
+    void the_last_two_members_share_no_shard_if_they_are_cut_off_while_both_exit() {
+        DowningWorld world =
+                new DowningWorld(8581, DowningRunPlan.random(8581, 0, 20), EnumSet.noneOf(DowningRule.class));
+        AtomicBoolean hasSplit = new AtomicBoolean();
+        world.checker.onLeaseOutsideCluster(problem -> {
+            hasSplit.set(true);
+            long hosted = 0;
+            for (SimulatedDowningNode node : world.runningNodes()) {
+                if (node.hasLease()) {
+                    assertThat(node.daemon.isExiting()).as(problem).isTrue();
+                    assertThat(hosted & node.hostedShardsMask()).as(problem).isZero();
+                    hosted |= node.hostedShardsMask();
+                }
+            }
+        });
+
+        assertThat(world.runAndCatchViolation(() -> {
+                    world.runFaultPeriod();
+                    world.runUntilRecovered();
+                }))
+                .isEmpty();
+        assertThat(hasSplit).isTrue();
     }
 
     @Test
