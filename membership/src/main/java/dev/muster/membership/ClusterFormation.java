@@ -54,8 +54,12 @@ public final class ClusterFormation {
      */
     public static ClusterFormation start(
             ActorSystem<?> system, FormationSettings settings, Function<List<NodeId>, CompletionStage<?>> admission) {
-        return new ClusterFormation(
-                FormationLauncher.start((ExtendedActorSystem) system.classicSystem(), settings, admission, null));
+        return new ClusterFormation(FormationLauncher.start(
+                (ExtendedActorSystem) system.classicSystem(),
+                settings,
+                admission,
+                null,
+                settings.confirmWithin().multipliedBy(2)));
     }
 
     /**
@@ -87,7 +91,8 @@ public final class ClusterFormation {
                 (ExtendedActorSystem) system.classicSystem(),
                 settings,
                 admission,
-                new SharedStore(witness, WITNESS_IDENTITY, null)));
+                new SharedStore(witness, WITNESS_IDENTITY, null),
+                settings.confirmWithin().multipliedBy(2)));
     }
 
     /**

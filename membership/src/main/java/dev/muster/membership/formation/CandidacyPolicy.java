@@ -41,10 +41,20 @@ final class CandidacyPolicy {
         }
         String storeReason = recordedCluster.findBlockingReason(nowNanos);
         String voteReason = findVoteBlockingReason(nowNanos, maturity);
+        if (storeReason == null && voteReason == null && isListening(nowNanos)) {
+            return "is listening for " + context.listeningPeriod().toMillis()
+                    + " ms for the members of a running cluster, because no store records whether one exists";
+        }
         if (storeReason == null || voteReason == null) {
             return storeReason == null ? voteReason : storeReason;
         }
         return recordedCluster.hasRecord() ? storeReason + "; this node also " + voteReason : storeReason;
+    }
+
+    private boolean isListening(long nowNanos) {
+        return !recordedCluster.isRecordKept()
+                && nowNanos - context.startNanos() < context.listeningPeriod().toNanos()
+                && !context.disables(FormationRule.LISTEN_FIRST);
     }
 
     /** Returns whether nothing but the cluster record keeps this node from requesting votes. */

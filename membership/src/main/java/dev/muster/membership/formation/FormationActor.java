@@ -404,7 +404,11 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     @Override
     public void dissolve(FormationOutput.Dissolve output) {
-        log().warn("This node {}", output.reason());
+        if (dependencies.status().isConfirmed()) {
+            log().error("This node {}. Both clusters may have run the same entities", output.reason());
+        } else {
+            log().warn("This node {}", output.reason());
+        }
         dependencies.status().markDissolved(output.reason());
         dependencies.cluster().down(dependencies.cluster().selfAddress());
     }

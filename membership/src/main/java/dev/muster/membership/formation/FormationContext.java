@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param startNanos the time at which the node started, on the clock of the protocol's inputs
  * @param startEpochSeconds the same time on the wall clock, which only determines the older of two clusters
+ * @param listeningPeriod how long a node without a cluster record waits for the polls of a running cluster, before it may
+ *     form another
  * @param maxLeaseDuration how long a member may keep acting after it loses contact with the others, or null if no store
  *     keeps a cluster record
  * @param storeId the id of the node's store, or 0 if it has none
@@ -22,6 +24,7 @@ public record FormationContext(
         long startNanos,
         long startEpochSeconds,
         FormationSettings settings,
+        Duration listeningPeriod,
         @Nullable Duration maxLeaseDuration,
         long storeId,
         boolean isLeaseEnforced,

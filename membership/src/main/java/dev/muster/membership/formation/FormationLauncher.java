@@ -12,6 +12,7 @@ import dev.muster.membership.record.ClusterRecordClient;
 import dev.muster.membership.resolver.DowningConfig;
 import dev.muster.membership.resolver.DowningExtension;
 import dev.muster.membership.rules.PlantedFaults;
+import dev.muster.membership.swim.SwimConfig;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.swim.SwimFailureDetector;
 import dev.muster.membership.swim.SwimOutput;
@@ -20,6 +21,7 @@ import dev.muster.membership.wire.ControlTransport;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
@@ -44,13 +46,15 @@ public final class FormationLauncher {
      *
      * @param admission returns a stage that completes once this node may join through the given nodes
      * @param store the store that all nodes share, or null if there is none
+     * @param maxListening limits the wait for the polls of a running cluster; zero for a node that has no seeds
      * @throws IllegalStateException if the system does not use the SWIM failure detector
      */
     public static FormationStatus start(
             ExtendedActorSystem system,
             FormationSettings settings,
             Function<List<NodeId>, CompletionStage<?>> admission,
-            @Nullable SharedStore store) {
+            @Nullable SharedStore store,
+            Duration maxListening) {
         SwimExtension swim = SwimExtension.get(system);
         NodeId self = swim.self()
                 .orElseThrow(() -> new IllegalStateException(
@@ -77,11 +81,15 @@ public final class FormationLauncher {
                         self.contactPoint(), system.settings().config()));
         boolean isLeaseEnforced = downing.isLeaseRequired()
                 && DowningConfig.of(system.settings().config()).settings().isLeaseEnforced();
+        Duration listeningPeriod = SwimConfig.fromConfig(system.settings().config())
+                .contactPollInterval()
+                .plus(settings.attemptTimeout());
         FormationContext context = new FormationContext(
                 self,
                 System.nanoTime(),
                 Instant.now().getEpochSecond(),
                 settings,
+                Collections.min(List.of(listeningPeriod, maxListening)),
                 maxLeaseDuration,
                 store == null ? 0 : store.id(),
                 isLeaseEnforced,

@@ -66,7 +66,7 @@ public final class FormationProtocol {
         this.view = new FormationView(context.self(), context.startNanos());
         this.recordedCluster = new RecordedClusterTracker(context);
         this.recordArbiter = new RecordArbiter(context, view, recordedCluster);
-        this.voteArbiter = new VoteArbiter(context, view, recordedCluster.isRecordNeeded());
+        this.voteArbiter = new VoteArbiter(context, view, recordArbiter, recordedCluster.isRecordNeeded());
         this.candidacyPolicy = new CandidacyPolicy(context, view, recordedCluster);
         this.candidate = new FormationCandidate(context, view, candidacyPolicy, random);
         this.voter = new FormationVoter(context, view);

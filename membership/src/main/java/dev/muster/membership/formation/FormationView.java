@@ -155,16 +155,16 @@ final class FormationView {
      * Returns 0 if no confirmed cluster is visible.
      */
     long clusterToJoin() {
-        long oldest = oldestActiveCluster(Collections.emptySortedSet());
+        long oldest = oldestActiveCluster(Collections.emptySortedSet(), any -> true);
         SortedMap<Long, Integer> all = visibleMembersByCluster();
         return oldest != 0 || all.isEmpty() ? oldest : all.firstKey();
     }
 
     /**
      * Returns the id of the oldest active cluster, or 0 if there is none. A confirmed cluster is active if a visible
-     * member outside {@code ignoredNodes} may hold a lease.
+     * member outside {@code ignoredNodes} passes {@code counts} and may hold a lease.
      */
-    long oldestActiveCluster(SortedSet<NodeId> ignoredNodes) {
+    long oldestActiveCluster(SortedSet<NodeId> ignoredNodes, Predicate<AdvertisedState> counts) {
         long oldest = 0;
         for (var peer : peers.entrySet()) {
             AdvertisedState advertisedState = peer.getValue();
@@ -172,6 +172,7 @@ final class FormationView {
                     advertisedState.isMember() && advertisedState.lease() != AdvertisedState.LeaseStatus.NONE;
             if (isActive
                     && !ignoredNodes.contains(peer.getKey())
+                    && counts.test(advertisedState)
                     && (oldest == 0 || ClusterIds.isOlder(advertisedState.clusterId(), oldest))) {
                 oldest = advertisedState.clusterId();
             }

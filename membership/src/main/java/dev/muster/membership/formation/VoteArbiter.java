@@ -19,14 +19,19 @@ import java.util.SortedSet;
 final class VoteArbiter implements Arbiter {
     private final FormationContext context;
     private final FormationView view;
-    private final boolean usesRecord;
+    private final RecordArbiter record;
+
+    /** Whether a quorum may have voted for this cluster before it could read the record. */
+    private final boolean defersToRecord;
+
     private long olderClusterId;
     private long yieldAtNanos;
 
-    VoteArbiter(FormationContext context, FormationView view, boolean usesRecord) {
+    VoteArbiter(FormationContext context, FormationView view, RecordArbiter record, boolean usesRecord) {
         this.context = context;
         this.view = view;
-        this.usesRecord = usesRecord;
+        this.record = record;
+        this.defersToRecord = usesRecord && context.settings().initialNodes() > 1;
     }
 
     boolean isYoung(long nowNanos) {
@@ -67,8 +72,8 @@ final class VoteArbiter implements Arbiter {
     }
 
     /**
-     * Rejects the member once an older cluster has been visible for {@code stableFor}. A node with {@code initialNodes}
-     * of 1 stays, because it would only form its own cluster again after a restart.
+     * Rejects the member once an older cluster has been visible for {@code stableFor}. A sole founder's cluster has
+     * never depended on votes, so it stays if it has a record that this node cannot see at the moment.
      */
     @Override
     public Ruling ruleOnMember(long nowNanos, long clusterId, SortedSet<NodeId> members) {
@@ -77,20 +82,26 @@ final class VoteArbiter implements Arbiter {
             olderClusterId = older;
             yieldAtNanos = nowNanos + context.settings().stableFor().toNanos();
         }
-        boolean mayYield = context.settings().initialNodes() > 1 && !context.disables(FormationRule.YOUNGER_ENDS);
+        boolean mayYield = (defersToRecord || !record.isAvailable()) && !context.disables(FormationRule.YOUNGER_ENDS);
         if (older == 0 || nowNanos - yieldAtNanos < 0 || !mayYield) {
             return Ruling.ACCEPTED;
         }
         return Ruling.rejected("is shutting down because its cluster " + Long.toHexString(clusterId)
                 + " found the older cluster " + Long.toHexString(older) + " at "
                 + FormationAttempt.formatAddresses(view.joinNodesOf(older))
-                + "; restart the node to join the older cluster");
+                + "; restart the node to join the older cluster"
+                + (context.listeningPeriod().isZero() && view.isSelfOnlyContactPoint()
+                        ? ", and give it the same muster.seeds as the other nodes, because a node without seeds forms its own cluster at once"
+                        : ""));
     }
 
-    /** Returns 0 if none may hold a lease. A recorded cluster counts as older, because it never yields. */
+    /**
+     * Returns 0 if none may hold a lease. A recorded cluster counts as older, because it never yields. Without a record, a
+     * cluster is a stranger unless both have the same store, or both have none.
+     */
     private long findOlderCluster(long clusterId, SortedSet<NodeId> members) {
-        long oldest = view.oldestActiveCluster(members);
-        return view.findRecordedPeer(id -> usesRecord && id != clusterId)
+        long oldest = view.oldestActiveCluster(members, peer -> defersToRecord || peer.storeId() == context.storeId());
+        return view.findRecordedPeer(id -> defersToRecord && id != clusterId)
                 .filter(peer -> peer.lease() == AdvertisedState.LeaseStatus.VALID)
                 .map(AdvertisedState::clusterId)
                 .orElse(ClusterIds.isOlder(oldest, clusterId) ? oldest : 0);

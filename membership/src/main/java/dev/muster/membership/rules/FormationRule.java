@@ -15,6 +15,8 @@ public enum FormationRule implements PlantedFaults.Rule {
      * restart.
      */
     YOUNG_RUNS,
+    /** Without a record, a node forms no cluster until the members of a running one have had time to poll it. */
+    LISTEN_FIRST,
     /** A cluster that is not confirmed in time is dissolved. */
     PROBATION,
     /** A node that has been a member never votes or forms a cluster again. */

@@ -43,8 +43,10 @@ final class PeerLocator {
      * Once Artery has been connected to an address, it queues frames for it while it reconnects, and discards only one
      * per attempt. Attempts are about six seconds apart, so more frequent pings would pile up in the heap for hours.
      */
-    private static final long VACATED_PING_INTERVAL_NANOS =
-            Duration.ofSeconds(10).toNanos();
+    private static final Duration MAX_VACATED_PING_INTERVAL = Duration.ofSeconds(10);
+
+    /** Shortens that interval for nodes on one machine, whose attempts fail at once. */
+    private static final int VACATED_PING_PERIODS = 10;
 
     /**
      * A ping that has not been acknowledged yet.
@@ -171,7 +173,11 @@ final class PeerLocator {
         return occupiedNanos == null
                 || pingNanos == null
                 || nowNanos - occupiedNanos < VACATED_AFTER_NANOS
-                || nowNanos - pingNanos >= VACATED_PING_INTERVAL_NANOS;
+                || nowNanos - pingNanos >= vacatedPingIntervalNanos(state.protocolPeriodNanos);
+    }
+
+    static long vacatedPingIntervalNanos(long protocolPeriodNanos) {
+        return Math.min(MAX_VACATED_PING_INTERVAL.toNanos(), VACATED_PING_PERIODS * protocolPeriodNanos);
     }
 
     private boolean isKnownOrTombstoned(NodeId node) {

@@ -109,4 +109,10 @@ public record SwimConfig(SwimSettings swim, Duration linkFailedAfter) {
             throw new IllegalArgumentException(keyPrefix + key + message.substring(Math.max(0, end)), cause);
         }
     }
+
+    /** Returns the longest time between two pings of a contact point at which no node answers. */
+    public Duration contactPollInterval() {
+        Duration period = swim.probe().interval();
+        return period.plusNanos(PeerLocator.vacatedPingIntervalNanos(period.toNanos()));
+    }
 }

@@ -31,7 +31,7 @@ class AdmissionCheckTest {
     private static FormationContext context(NodeId self, boolean isLeaseEnforced) {
         FormationSettings settings = FormationSettings.lan(new ContactSource.Dns("nodes", 1), 2);
         return new FormationContext(
-                self, 0, 0, settings, Duration.ofSeconds(4), 1, isLeaseEnforced, PlantedFaults.NONE);
+                self, 0, 0, settings, Duration.ZERO, Duration.ofSeconds(4), 1, isLeaseEnforced, PlantedFaults.NONE);
     }
 
     @Test

@@ -34,6 +34,7 @@ class FormationProtocolTest {
     private static final long YOUNG_MILLIS = 6_000;
 
     private final List<FormationOutput> outputs = new ArrayList<>();
+    private Duration listeningPeriod = Duration.ZERO;
     private FormationProtocol node = started(A, new ContactSource.Dns("nodes", 1), 2);
     private long millis;
 
@@ -344,16 +345,43 @@ class FormationProtocolTest {
     }
 
     @Test
-    void a_node_with_initial_nodes_of_one_stays_when_it_sees_an_older_cluster() {
-        node = started(A, new ContactSource.Listed(contacts(A)), 1);
-        discovered(A);
-        members(1);
+    void a_node_without_seeds_yields_to_an_older_cluster_and_names_the_remedy() {
+        formAlone();
 
         peers(B, AdvertisedState.member(8));
+        advance(1_100);
+
+        assertThat(kinds()).contains("Dissolve");
+        assertThat(node.statusText()).contains("found the older cluster 8", "muster.seeds");
+    }
+
+    @Test
+    void a_cluster_without_a_store_ignores_an_older_one_that_has_a_store() {
+        formAlone();
+
+        peers(B, AdvertisedState.member(8).withStore(5, true));
         advance(600_000);
 
         assertThat(kinds()).doesNotContain("Dissolve");
-        assertThat(node.statusText()).contains("another cluster exists: 8 with 1 visible members");
+    }
+
+    @Test
+    void the_only_seed_joins_a_member_whose_poll_arrives_late() {
+        listeningPeriod = Duration.ofSeconds(13);
+        node = started(A, new ContactSource.Listed(contacts(A)), 1);
+        discovered(A);
+
+        advance(12_900);
+        peers(B, AdvertisedState.member(8));
+        advance(1_000);
+
+        assertThat(kinds()).contains("Join").doesNotContain("Form");
+    }
+
+    private void formAlone() {
+        node = started(A, new ContactSource.Listed(contacts(A)), 1);
+        discovered(A);
+        members(1);
     }
 
     @Test
@@ -513,7 +541,7 @@ class FormationProtocolTest {
                 Duration.ofSeconds(1));
         outputs.clear();
         return new FormationProtocol(
-                new FormationContext(self, START, 1_000, settings, null, 0, true, PlantedFaults.NONE),
+                new FormationContext(self, START, 1_000, settings, listeningPeriod, null, 0, true, PlantedFaults.NONE),
                 new SplittableRandom(1));
     }
 

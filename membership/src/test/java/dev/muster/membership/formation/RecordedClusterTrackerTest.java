@@ -25,7 +25,15 @@ class RecordedClusterTrackerTest {
     private static final VoterEvidence NO_EVIDENCE = VoterEvidence.ofExited(new TreeSet<>());
 
     private static final FormationContext CONTEXT = new FormationContext(
-            A, 0, 0, FormationSettings.lan(new ContactSource.Store(), 1), LEASE, 1, true, PlantedFaults.NONE);
+            A,
+            0,
+            0,
+            FormationSettings.lan(new ContactSource.Store(), 1),
+            Duration.ZERO,
+            LEASE,
+            1,
+            true,
+            PlantedFaults.NONE);
 
     private final RecordedClusterTracker tracker = new RecordedClusterTracker(CONTEXT);
     private final FormationView view = new FormationView(A, 0);

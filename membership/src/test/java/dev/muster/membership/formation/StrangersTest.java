@@ -91,7 +91,8 @@ class StrangersTest {
     private void start(long storeId, ClusterRecord record) {
         FormationSettings settings = FormationSettings.lan(new ContactSource.Dns("nodes", 1), 2);
         node = new FormationProtocol(
-                new FormationContext(SELF, 0, 0, settings, Duration.ofSeconds(3), storeId, true, PlantedFaults.NONE),
+                new FormationContext(
+                        SELF, 0, 0, settings, Duration.ZERO, Duration.ofSeconds(3), storeId, true, PlantedFaults.NONE),
                 new SplittableRandom(1));
         node.tick(nowNanos);
         node.onRecordReceived(nowNanos, record, VoterEvidence.ofExited(new TreeSet<>()));

@@ -239,7 +239,12 @@ public final class ClusterJoiner {
         } else if (onlyCalls) {
             shared = new SharedStore(new RelayedWitness(system.classicSystem(), false), "", null);
         }
-        return FormationLauncher.start((ExtendedActorSystem) system.classicSystem(), formation, this::admit, shared);
+        boolean hasNoSeeds = formation.source() instanceof ContactSource.Listed
+                && settings.network().seeds().isEmpty();
+        Duration maxListening =
+                hasNoSeeds ? Duration.ZERO : settings.network().joinTimeout().dividedBy(2);
+        return FormationLauncher.start(
+                (ExtendedActorSystem) system.classicSystem(), formation, this::admit, shared, maxListening);
     }
 
     private CompletionStage<Void> sendHellos(List<NodeId> nodes) {

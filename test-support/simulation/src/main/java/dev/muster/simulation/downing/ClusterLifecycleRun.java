@@ -62,7 +62,7 @@ public final class ClusterLifecycleRun {
         SplittableRandom random = new SplittableRandom(seed * 0x9E3779B97F4A7C15L + 17);
         int nodes = random.nextInt(1, MAX_NODES + 1);
         int lateNodes = random.nextInt(3) == 0 ? random.nextInt(nodes) : 0;
-        lateNodes = hasStore || nodes == 1 ? lateNodes : Math.min(lateNodes, nodes - 2);
+        boolean isSeedCutOff = !hasStore && nodes > 2 && seed % 2 == 1;
         DowningRunPlan plan = new DowningRunPlan(
                 nodes,
                 lateNodes,
@@ -78,15 +78,11 @@ public final class ClusterLifecycleRun {
                 random.longs(random.nextInt(3), SECOND, CHAOS_NANOS).boxed().toList(),
                 random.nextInt(4) == 0,
                 AddressFaults.random(seed, nodes, hasStore),
-                randomFaultPlan(random, nodes),
+                randomFaultPlan(random, nodes, isSeedCutOff),
                 CHAOS_NANOS);
         NodeTable nodeTable = new NodeTable(nodes, 1);
         int initialNodes = Math.max(1, nodes - lateNodes);
-        // Without a shared database that records the existing cluster, a lone contact point (seed node) would form a
-        // new cluster on every restart, so use at least two.
-        int contactPointCount = hasStore || initialNodes == 1
-                ? random.nextInt(1, initialNodes + 1)
-                : random.nextInt(2, initialNodes + 1);
+        int contactPointCount = isSeedCutOff ? 1 : random.nextInt(1, initialNodes + 1);
         this.world = new DowningWorld(
                 seed,
                 plan,
@@ -108,7 +104,7 @@ public final class ClusterLifecycleRun {
         }
     }
 
-    private static FaultPlan randomFaultPlan(SplittableRandom random, int nodes) {
+    private static FaultPlan randomFaultPlan(SplittableRandom random, int nodes, boolean isSeedCutOff) {
         List<String> names =
                 IntStream.range(0, nodes).mapToObj(NodeTable::hostName).toList();
         List<Fault> faults = new ArrayList<>();
@@ -125,6 +121,11 @@ public final class ClusterLifecycleRun {
             long fromNanos = random.nextLong(CHAOS_NANOS);
             long lengthNanos = random.nextLong(CHAOS_NANOS - fromNanos);
             faults.add(new Fault(fromNanos, new Effect.Partition(near, far), lengthNanos));
+        }
+        if (isSeedCutOff) { // The only seed restarts where it hears no member, and so forms a second cluster.
+            faults.add(new Fault(
+                    70 * SECOND, new Effect.Partition(names.subList(0, 1), names.subList(1, nodes)), 19 * SECOND));
+            faults.addAll(FaultPlan.parse("71s restart " + names.get(0)).faults());
         }
         return new FaultPlan(faults);
     }

@@ -15,6 +15,7 @@ import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.VoterEvidence;
 import dev.muster.membership.rules.PlantedFaults;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * with a cheaper failure detector, periodic broadcasts stand in for it.
  */
 final class FormationDriver implements FormationOutput.Handler {
+    private static final Duration LISTENING_PERIOD = Duration.ofSeconds(3);
     static final FormationCodec CODEC = new FormationCodec("simulation");
     static final long STORE_ID = 1;
     private static final int MEAN_TICKS_PER_DNS_ANSWER = 60;
@@ -65,6 +67,7 @@ final class FormationDriver implements FormationOutput.Handler {
                 node.localClockNanos(),
                 epochSeconds,
                 formationSetup.settings(),
+                LISTENING_PERIOD,
                 formationSetup.hasStore() ? downing.lease().plus(downing.guard()) : null,
                 formationSetup.hasStore() ? STORE_ID : 0,
                 downing.isLeaseEnforced(),

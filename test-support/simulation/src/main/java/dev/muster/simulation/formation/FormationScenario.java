@@ -45,6 +45,7 @@ record FormationScenario(
         boolean hasLongPartitions) {
     static final long MILLIS = 1_000_000L;
     static final long SECONDS = 1_000_000_000L;
+    private static final int SINGLE_SEED_SHARE = 5;
     private static final Duration CONFIRM_WITHIN = Duration.ofSeconds(5);
 
     /**
@@ -112,6 +113,9 @@ record FormationScenario(
         long spreadNanos = new long[] {1, SECONDS, 5 * SECONDS, 15 * SECONDS}[random.nextInt(4)];
         List<Long> starts = new ArrayList<>();
         addresses.forEach(address -> starts.add(random.nextLong(spreadNanos)));
+        if (seed % SINGLE_SEED_SHARE == 0) {
+            return withSingleSeed(random, addresses, starts, chaosNanos);
+        }
         return new FormationScenario(
                 addresses,
                 settings,
@@ -147,6 +151,36 @@ record FormationScenario(
                 FounderIsolation.NONE,
                 plan,
                 false);
+    }
+
+    /**
+     * Restarts the only seed, and other nodes, on a whole network. A seed that is cut off cannot tell a restart from a first
+     * start, so the simulation of a cluster's lifecycle draws that case, and checks that one of the two clusters yields.
+     */
+    private static FormationScenario withSingleSeed(
+            SplittableRandom random, List<ContactPoint> addresses, List<Long> starts, long chaosNanos) {
+        int seedIndex = random.nextInt(addresses.size());
+        ContactSource.Listed source = new ContactSource.Listed(new TreeSet<>(List.of(addresses.get(seedIndex))));
+        List<Crash> crashes = randomCrashes(random, addresses.size(), chaosNanos);
+        random.longs(2, chaosNanos / 2, chaosNanos)
+                .forEach(atNanos -> crashes.add(new Crash(seedIndex, atNanos, randomDowntimeNanos(random))));
+        return new FormationScenario(
+                addresses,
+                FormationSettings.local(source, 1),
+                source.contacts(),
+                starts,
+                crashes,
+                randomTriggeredCrashes(random),
+                List.of(),
+                LinkFaults.quiet(),
+                chaosNanos,
+                FounderIsolation.NONE,
+                FaultPlan.EMPTY,
+                false);
+    }
+
+    boolean hasSingleSeed() {
+        return actualContacts.size() == 1;
     }
 
     private static SortedSet<ContactPoint> randomSubset(SplittableRandom random, List<ContactPoint> addresses) {

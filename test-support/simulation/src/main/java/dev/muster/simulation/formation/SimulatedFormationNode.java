@@ -12,6 +12,7 @@ import dev.muster.membership.formation.FormationOutput;
 import dev.muster.membership.formation.FormationProtocol;
 import dev.muster.simulation.VirtualTimer;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -32,6 +33,9 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
     private static final long HEARTBEAT_INTERVAL_NANOS = 300 * FormationScenario.MILLIS;
     private static final long HEARTBEAT_TIMEOUT_NANOS = 1_300 * FormationScenario.MILLIS;
 
+    /** The longest time between two polls of a contact point in the local profile. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(2_200);
+
     private record LastHeartbeat(int startCount, int version, AdvertisedState advertisedState, long receivedAtNanos) {}
 
     private final FormationWorld world;
@@ -48,6 +52,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
     private SortedMap<NodeId, AdvertisedState> reportedPeers = new TreeMap<>();
     private byte[] advertisedState = new byte[0];
     private int stateVersion;
+    private long nextPollNanos;
     private SortedSet<ContactPoint> discoveredContacts = new TreeSet<>();
 
     private long clusterId;
@@ -72,6 +77,7 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
                         localClockNanos(),
                         epochSeconds,
                         world.scenario().settings(),
+                        POLL_INTERVAL.plus(world.scenario().settings().attemptTimeout()),
                         null,
                         0,
                         true,
@@ -154,7 +160,12 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
         });
         FormationFrame frame =
                 new FormationFrame.Heartbeat(self, startCount, stateVersion, ByteBuffer.wrap(advertisedState), live);
-        knownAddresses.forEach(contact -> send(contact, frame));
+        // A single seed is polled as rarely as after a long absence.
+        boolean isPollDue = !world.scenario().hasSingleSeed() || nowNanos >= nextPollNanos;
+        nextPollNanos = isPollDue ? nowNanos + POLL_INTERVAL.toNanos() : nextPollNanos;
+        knownAddresses.stream()
+                .filter(contact -> isPollDue || live.contains(contact))
+                .forEach(contact -> send(contact, frame));
         if (!peerStates.equals(reportedPeers)) {
             reportedPeers = peerStates;
             executeAndScheduleNextTick(protocol.onPeersChanged(localClockNanos(), peerStates));

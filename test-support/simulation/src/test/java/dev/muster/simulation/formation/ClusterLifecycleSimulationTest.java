@@ -53,7 +53,9 @@ class ClusterLifecycleSimulationTest {
 
     @Test
     void the_simulation_detects_a_younger_cluster_that_does_not_shut_down() {
-        assertThat(run(1, ClusterLifecycleRun.StoreMode.NONE, EnumSet.of(FormationRule.YOUNGER_ENDS), ALL_OF_DOWNING))
+        assertThat(run(11, ClusterLifecycleRun.StoreMode.NONE, ALL, ALL_OF_DOWNING))
+                .isEmpty();
+        assertThat(run(11, ClusterLifecycleRun.StoreMode.NONE, EnumSet.of(FormationRule.YOUNGER_ENDS), ALL_OF_DOWNING))
                 .hasValueSatisfying(broken -> assertThat(broken).contains("the cluster has not recovered"));
     }
 

@@ -3,6 +3,10 @@ package dev.muster.simulation.formation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultPlan;
+import dev.muster.membership.rules.FormationRule;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +42,30 @@ class FormationSimulationTest {
 
         assertThat(result.violation()).isNull();
         assertThat(result).isNotEqualTo(FormationSimulation.run(3, 3, FaultPlan.EMPTY));
+    }
+
+    @Test
+    void a_restarted_single_seed_forms_a_second_cluster_only_if_it_does_not_listen() {
+        List<Long> seeds =
+                LongStream.rangeClosed(1, 10).mapToObj(index -> 5 * index).toList();
+
+        assertThat(seeds)
+                .allSatisfy(seed ->
+                        assertThat(FormationSimulation.run(seed).violation()).isNull());
+        assertThat(seeds)
+                .anySatisfy(seed -> assertThat(violationWithoutListening(seed)).contains("two clusters"));
+    }
+
+    @Test
+    void seeds_that_all_restart_find_a_member_that_was_briefly_cut_off() {
+        assertThat(FormationSimulation.run(4948).violation()).isNull();
+        assertThat(violationWithoutListening(4948)).contains("two clusters");
+    }
+
+    private static String violationWithoutListening(long seed) {
+        return FormationSimulation.run(
+                        seed, 0, FormationSimulation.defaultMinChaosNanos(), Set.of(FormationRule.LISTEN_FIRST))
+                .violation();
     }
 
     @Test
