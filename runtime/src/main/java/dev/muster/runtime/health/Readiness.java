@@ -1,8 +1,11 @@
 package dev.muster.runtime.health;
 
+import dev.muster.membership.marker.Internal;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -19,11 +22,14 @@ import java.util.function.Supplier;
 public final class Readiness {
     private final List<Check> checks = new CopyOnWriteArrayList<>();
 
+    private volatile Consumer<BooleanSupplier> onAdded = passes -> {};
+
     /** Creates an instance without checks, which reports that it is ready. */
     public Readiness() {}
 
     /**
-     * Adds a check.
+     * Adds a check. Until it has passed for the first time, the node polls it on one of its own threads, and gets no
+     * further shards while another host is ready.
      *
      * @param name a short name in lower case with dashes, such as {@code cache-warm}
      * @param fault returns a description of the problem, or an empty value if the check passes; it runs on the thread
@@ -31,8 +37,16 @@ public final class Readiness {
      * @return this instance
      */
     public Readiness require(String name, Supplier<Optional<String>> fault) {
-        checks.add(new Check(name, fault));
+        Check check = new Check(name, fault);
+        checks.add(check);
+        onAdded.accept(() -> check.run().isEmpty());
         return this;
+    }
+
+    /** Passes each check that is added from now on to the listener, as a test of whether it passes. */
+    @Internal
+    public void onCheckAdded(Consumer<BooleanSupplier> listener) {
+        onAdded = listener;
     }
 
     /** Returns the names of all checks, in the order in which they were added. */

@@ -2,21 +2,28 @@ package dev.muster.runtime.startup;
 
 import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.store.NodeStore;
+import dev.muster.sharding.cluster.placement.StoreAccess;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The built-in conditions that must hold for a node to be ready. */
 final class ReadinessChecks {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
     private ReadinessChecks() {}
 
     /**
@@ -53,6 +60,26 @@ final class ReadinessChecks {
 
         readiness.require(
                 "staying", () -> shutdown.hasBegun() ? Optional.of("this node is shutting down") : Optional.empty());
+        // Placement already follows the conditions above. Those of views and of the application are added later.
+        readiness.onCheckAdded(passes -> {
+            CompletableFuture<Void> passed = new CompletableFuture<>();
+            StoreAccess.of(system).declineShardsUntil(passed);
+            pollUntilPassed(passes, passed, NodeThreads.of(system).delayedUnlessClosed(POLL_INTERVAL));
+        });
+    }
+
+    private static void pollUntilPassed(BooleanSupplier passes, CompletableFuture<Void> passed, Executor later) {
+        later.execute(() -> {
+            try {
+                if (passes.getAsBoolean()) {
+                    passed.complete(null);
+                }
+            } finally {
+                if (!passed.isDone()) {
+                    pollUntilPassed(passes, passed, later);
+                }
+            }
+        });
     }
 
     private static Optional<String> checkMemberUp(ActorSystem<?> system, Membership membership) {

@@ -172,7 +172,8 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
      * Returns the shards that should move. Pekko starts moving them when the future completes, and may call this method
      * again in the meantime.
      *
-     * <p>Balancing pauses while a host without the store has not been evacuated. It then continues without that host.
+     * <p>Balancing pauses while a host without the store has not been evacuated. It then continues without that host,
+     * and without the hosts that have not been ready yet.
      */
     @Override
     public Future<Set<String>> rebalance(
@@ -195,8 +196,10 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
             moveStats.record(MoveCause.STORE, due.size());
             return Futures.successful(due);
         }
-        hosted.keySet().removeAll(evacuated);
-        return balance(hosted, excludeHosts(peers, evacuated), rebalanceInProgress);
+        List<String> excluded = new ArrayList<>(evacuated);
+        excluded.addAll(storeAccess.hostsToAvoid(typeName, eligibleHosts(peers, hosted.keySet()), nowNanos));
+        hosted.keySet().removeAll(excluded);
+        return balance(hosted, excludeHosts(peers, excluded), rebalanceInProgress);
     }
 
     /** A hand-off needs a reply from every region, so none starts while a member is unreachable. */
@@ -216,7 +219,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         }
     }
 
-    /** Returns the members that host the type, except those that get no shards for lack of the store. */
+    /** Returns the members that host the type, except those that lack the store or have not been ready yet. */
     private List<PlacementMember> targetMembers(CurrentClusterState state, Set<String> registered) {
         List<PlacementMember> peers = hostingMembers(state, typeName, registered);
         return excludeHosts(

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSelection;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -39,6 +41,14 @@ public final class StoreAccess implements Extension {
                 Props.create(
                         StoreAccessActor.class, () -> new StoreAccessActor(table, storedTypes, isStoreLost, probe)),
                 StoreAccessActor.NAME);
+    }
+
+    /** Keeps shards away from this node until the stage completes, if another host can take them. Follows {@link #start}. */
+    public void declineShardsUntil(CompletionStage<?> ready) {
+        ActorSelection actor = system.actorSelection("/system/" + StoreAccessActor.NAME);
+        actor.tell(StoreAccessActor.Condition.ADDED, ActorRef.noSender());
+        CompletionStage<?> unused =
+                ready.thenRun(() -> actor.tell(StoreAccessActor.Condition.MET, ActorRef.noSender()));
     }
 
     /** Returns those hosts of an entity type that have not reported losing the store. */

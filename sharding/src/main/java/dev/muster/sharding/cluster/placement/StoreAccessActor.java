@@ -23,7 +23,8 @@ import org.apache.pekko.cluster.sharding.ClusterSharding;
  * Fills the {@link StoreAccessTable} of every member. A host that has lost the store reports that every second. While
  * any host does, the others probe the store and report each success. A healthy cluster sends nothing.
  *
- * <p>A node whose {@link HostingGate} is closed reports all its types in the same way, so that it gets no shards yet.
+ * <p>A node whose {@link HostingGate} is closed reports all its types in the same way, so that it gets no shards yet. It then
+ * reports that it is unready, for as long as it is.
  */
 final class StoreAccessActor extends AbstractActorWithTimers {
     static final String NAME = "muster-store-access";
@@ -38,6 +39,7 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     private final Supplier<CompletionStage<?>> probe;
     private boolean isProbing;
     private long gateReportCount;
+    private int unmetConditionCount;
 
     private enum Tick implements NoSerializationVerificationNeeded {
         INSTANCE
@@ -46,6 +48,11 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     private enum Gate implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         CLOSED,
         OPENED
+    }
+
+    enum Condition implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        ADDED,
+        MET
     }
 
     private record ProbeEnded(boolean hasSucceeded)
@@ -72,8 +79,12 @@ final class StoreAccessActor extends AbstractActorWithTimers {
             CompletableFuture<Void> unused = gate.thenRun(() -> self.tell(Gate.OPENED, ActorRef.noSender()));
         }
         if (!storedTypes.isEmpty()) {
-            getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, REPORT_INTERVAL);
+            startTicking();
         }
+    }
+
+    private void startTicking() {
+        getTimers().startTimerWithFixedDelay(Tick.INSTANCE, Tick.INSTANCE, REPORT_INTERVAL);
     }
 
     @Override
@@ -87,6 +98,7 @@ final class StoreAccessActor extends AbstractActorWithTimers {
                 .matchEquals(Tick.INSTANCE, tick -> reportOrProbe())
                 .matchEquals(Gate.CLOSED, closed -> reportClosedGate())
                 .matchEquals(Gate.OPENED, opened -> onGateOpened())
+                .match(Condition.class, this::onCondition)
                 .match(ProbeEnded.class, this::onProbeEnded)
                 .match(StoreAccessReport.class, this::onReport)
                 .match(
@@ -108,7 +120,26 @@ final class StoreAccessActor extends AbstractActorWithTimers {
 
     private void onGateOpened() {
         getTimers().cancel(Gate.CLOSED);
-        if (gateReportCount > 0) {
+        reportReadiness();
+    }
+
+    private void onCondition(Condition change) {
+        unmetConditionCount += change == Condition.ADDED ? 1 : -1;
+        if (unmetConditionCount > 0) {
+            startTicking();
+        } else if (storedTypes.isEmpty()) {
+            getTimers().cancel(Tick.INSTANCE);
+        }
+        if (!getTimers().isTimerActive(Gate.CLOSED)) {
+            reportReadiness();
+        }
+    }
+
+    private void reportReadiness() {
+        if (unmetConditionCount > 0) {
+            broadcast(StoreAccessReport.unready(
+                    ClusterSharding.get(getContext().getSystem()).getShardTypeNames(), ++gateReportCount));
+        } else if (gateReportCount > 0) {
             broadcast(StoreAccessReport.REACHED);
         }
     }
@@ -117,8 +148,10 @@ final class StoreAccessActor extends AbstractActorWithTimers {
         if (getTimers().isTimerActive(Gate.CLOSED)) {
             return;
         }
-        if (isStoreLost.getAsBoolean()) {
+        if (!storedTypes.isEmpty() && isStoreLost.getAsBoolean()) {
             broadcast(new StoreAccessReport(storedTypes));
+        } else if (unmetConditionCount > 0) {
+            reportReadiness();
         } else if (!isProbing && table.hasBlockedHost(System.nanoTime())) {
             isProbing = true;
             ActorRef self = getSelf();
@@ -129,7 +162,7 @@ final class StoreAccessActor extends AbstractActorWithTimers {
 
     private void onProbeEnded(ProbeEnded ended) {
         isProbing = false;
-        if (ended.hasSucceeded() && !isStoreLost.getAsBoolean()) {
+        if (ended.hasSucceeded() && unmetConditionCount == 0 && !isStoreLost.getAsBoolean()) {
             broadcast(StoreAccessReport.REACHED);
         }
     }
@@ -137,7 +170,11 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     private void onReport(StoreAccessReport report) {
         Address sender = getSender().path().address();
         String host = hostAndPort(sender.hasGlobalScope() ? sender : cluster.selfAddress());
-        table.onReport(host, report.blockedTypes(), System.nanoTime());
+        if (report.isUnready()) {
+            table.onUnready(host, System.nanoTime());
+        } else {
+            table.onReport(host, report.blockedTypes(), System.nanoTime());
+        }
     }
 
     private void broadcast(StoreAccessReport report) {

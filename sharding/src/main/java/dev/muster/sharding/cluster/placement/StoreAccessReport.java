@@ -1,6 +1,8 @@
 package dev.muster.sharding.cluster.placement;
 
 import dev.muster.sharding.foundation.codec.Envelope;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import org.apache.pekko.actor.DeadLetterSuppression;
 
@@ -12,7 +14,23 @@ import org.apache.pekko.actor.DeadLetterSuppression;
 public record StoreAccessReport(List<String> blockedTypes) implements Envelope, DeadLetterSuppression {
     static final StoreAccessReport REACHED = new StoreAccessReport(List.of());
 
+    private static final String UNREADY_MARK = "unready ";
+
     public StoreAccessReport {
         blockedTypes = List.copyOf(blockedTypes);
+    }
+
+    /**
+     * Returns the report of a host that has not been ready yet. Preview 6 takes it for a lost store. Each has another number,
+     * because equal reports would add up to an evacuation there.
+     */
+    static StoreAccessReport unready(Collection<String> hostedTypes, long number) {
+        List<String> names = new ArrayList<>(hostedTypes);
+        names.add(UNREADY_MARK + number);
+        return new StoreAccessReport(names);
+    }
+
+    boolean isUnready() {
+        return blockedTypes.stream().anyMatch(name -> name.startsWith(UNREADY_MARK));
     }
 }

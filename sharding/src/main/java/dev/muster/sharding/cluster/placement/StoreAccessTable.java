@@ -3,10 +3,12 @@ package dev.muster.sharding.cluster.placement;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Decides from {@link StoreAccessReport}s which hosts get no shards, and which are <em>evacuated</em> and hand off
@@ -31,6 +33,10 @@ final class StoreAccessTable {
     @GuardedBy("this")
     private final Map<String, Streak> evacuations = new TreeMap<>();
 
+    /** When each host that has not been ready yet has last reported that. */
+    @GuardedBy("this")
+    private final Map<String, Long> unreadyNanos = new TreeMap<>();
+
     /** An uninterrupted series of equal reports from one host. */
     private record Streak(List<String> blockedTypes, long firstNanos, long lastNanos) {
         boolean isWithin(Duration age, long nowNanos) {
@@ -45,6 +51,7 @@ final class StoreAccessTable {
 
     synchronized void onReport(String host, List<String> blockedTypes, long nowNanos) {
         expire(nowNanos);
+        unreadyNanos.remove(host);
         Streak previous = streaks.get(host);
         long firstNanos =
                 previous != null && previous.blockedTypes.equals(blockedTypes) ? previous.firstNanos : nowNanos;
@@ -55,7 +62,13 @@ final class StoreAccessTable {
         }
     }
 
+    synchronized void onUnready(String host, long nowNanos) {
+        streaks.remove(host);
+        unreadyNanos.put(host, nowNanos);
+    }
+
     synchronized void onMemberRemoved(String host) {
+        unreadyNanos.remove(host);
         streaks.remove(host);
         evacuations.remove(host);
     }
@@ -87,7 +100,15 @@ final class StoreAccessTable {
         if (avoided.size() == candidates.size()) {
             avoided = candidates.stream().filter(blocked::contains).toList();
         }
-        return avoided.size() == candidates.size() ? List.of() : avoided;
+        if (avoided.size() == candidates.size()) {
+            return List.of();
+        }
+        List<String> withStore = new ArrayList<>(candidates);
+        withStore.removeAll(avoided);
+        return unreadyNanos.keySet().containsAll(withStore)
+                ? avoided
+                : Stream.concat(avoided.stream(), withStore.stream().filter(unreadyNanos::containsKey))
+                        .toList();
     }
 
     /** Returns the candidates that should hand their shards of a type to the other candidates now. */
@@ -115,6 +136,7 @@ final class StoreAccessTable {
 
     @GuardedBy("this")
     private void expire(long nowNanos) {
+        unreadyNanos.values().removeIf(reportNanos -> nowNanos - reportNanos >= REPORT_LIFETIME.toNanos());
         streaks.values().removeIf(streak -> !streak.isWithin(REPORT_LIFETIME, nowNanos));
         evacuations.values().removeIf(streak -> !streak.isWithin(RETURN_DELAY, nowNanos));
     }

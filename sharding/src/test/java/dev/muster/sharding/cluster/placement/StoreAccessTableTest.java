@@ -31,6 +31,23 @@ class StoreAccessTableTest {
     }
 
     @Test
+    void an_unready_host_gets_no_shards_and_does_not_pause_the_others() {
+        table.onUnready("a", nowNanos);
+
+        assertThat(avoided()).containsExactly("a");
+        assertThat(table.hasBlockedHost(nowNanos)).isFalse();
+    }
+
+    @Test
+    void unready_hosts_get_shards_if_the_only_other_one_has_lost_the_store() {
+        report(1, "a", "");
+        table.onUnready("b", nowNanos);
+        table.onUnready("c", nowNanos);
+
+        assertThat(avoided()).containsExactly("a");
+    }
+
+    @Test
     void brief_faults_do_not_add_up() {
         report(15, "a", "bc");
         report(1, "", "abc");
