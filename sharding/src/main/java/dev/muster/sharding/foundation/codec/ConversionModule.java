@@ -77,9 +77,7 @@ final class ConversionModule extends SimpleModule {
             @Override
             public List<BeanPropertyWriter> changeProperties(
                     SerializationConfig config, BeanDescription description, List<BeanPropertyWriter> properties) {
-                if (BeanClass.isBean(description.getBeanClass())) {
-                    PresenceMarks.markBeanProperties(BeanClass.of(description.getBeanClass()), properties);
-                }
+                PresenceMarks.markReplacedDefaults(description.getBeanClass(), properties);
                 return properties;
             }
 

@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * that lacks the component could not tell it from a primitive that was left false, which it may ignore.
  *
  * <p>The mark is a CBOR tag, which all versions of Muster skip. Stored records have no marks, because the release
- * contract has the types of their components. It does not have the initial values of a bean, so every encoding of a
- * bean marks a property that looks empty, or is null, and would get another value if it were lost.
+ * contract has the types of their components. It does not have the defaults of a bean or a Kotlin class, so every
+ * encoding of these marks a property that looks empty, or is null, and would get another value if it were lost.
  */
 final class PresenceMarks extends BeanSerializerModifier {
     private static final long serialVersionUID = 1L;
@@ -118,14 +118,18 @@ final class PresenceMarks extends BeanSerializerModifier {
         }
     }
 
-    /** Adds the marks that every encoding of a bean has. */
-    static void markBeanProperties(BeanClass bean, List<BeanPropertyWriter> properties) {
-        List<String> names = bean.components().stream().map(WireNames::nameOf).toList();
+    /** Adds the marks that every encoding of a bean or a Kotlin class has. */
+    static void markReplacedDefaults(Class<?> owner, List<BeanPropertyWriter> properties) {
+        if (owner.isRecord() || !Component.isRecordLike(owner)) {
+            return;
+        }
+        RecordLikeClass type = RecordLikeClass.of(owner);
+        List<String> names = type.components().stream().map(WireNames::nameOf).toList();
         properties.replaceAll(plain -> {
             int index = names.indexOf(plain.getName());
             // A writer for JSON or for a sent request is already in place.
-            return bean.hasDefault(index) && plain.getClass() == BeanPropertyWriter.class
-                    ? new Marker(plain, index)
+            return index >= 0 && type.hasDefault(index) && plain.getClass() == BeanPropertyWriter.class
+                    ? new Marker(plain, index, type instanceof KotlinClass)
                     : plain;
         });
     }
@@ -139,7 +143,8 @@ final class PresenceMarks extends BeanSerializerModifier {
             String name = WireNames.nameOf(components.get(index));
             int defaultIndex = !owner.isRecord() && RecordLikeClass.of(owner).hasDefault(index) ? index : -1;
             if (defaultIndex >= 0 || isAbsenceNull(components.get(index))) {
-                properties.replaceAll(plain -> plain.getName().equals(name) ? new Marker(plain, defaultIndex) : plain);
+                properties.replaceAll(
+                        plain -> plain.getName().equals(name) ? new Marker(plain, defaultIndex, false) : plain);
             }
         }
         return properties;
@@ -204,17 +209,21 @@ final class PresenceMarks extends BeanSerializerModifier {
         /** The index of a component that has a default, or -1. */
         private final int defaultIndex;
 
-        Marker(BeanPropertyWriter plain, int defaultIndex) {
+        /** Evaluating a Kotlin default runs the constructor, which a write should not repeat for each {@code = null}. */
+        private final boolean cachesDefault;
+
+        private volatile boolean defaultsToAbsent;
+        private volatile boolean defaultsToEmpty;
+
+        Marker(BeanPropertyWriter plain, int defaultIndex, boolean cachesDefault) {
             super(plain);
+            this.cachesDefault = cachesDefault;
             this.defaultIndex = defaultIndex;
         }
 
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
-            if (out instanceof CBORGenerator cbor
-                    && mayPassForMissing(owner)
-                    && !(defaultIndex >= 0
-                            && RecordLikeClass.of(owner.getClass()).isDefault(owner, defaultIndex))) {
+            if (out instanceof CBORGenerator cbor && needsMark(owner)) {
                 out.writeFieldName(getName());
                 cbor.writeTag(TAG);
                 serializeAsElement(owner, out, provider);
@@ -223,14 +232,22 @@ final class PresenceMarks extends BeanSerializerModifier {
             }
         }
 
-        private boolean mayPassForMissing(Object owner) throws Exception {
+        private boolean needsMark(Object owner) throws Exception {
             Object value = get(owner);
-            return looksEmpty(value)
-                    || (defaultIndex >= 0
-                            && BeanClass.isBean(owner.getClass())
-                            && (value == null
-                                    || (OptionalModule.isOptional(value.getClass())
-                                            && OptionalModule.isEmptyOptional(value))));
+            if (defaultIndex < 0) {
+                return looksEmpty(value);
+            }
+            boolean isAbsent = value == null
+                    || (OptionalModule.isOptional(value.getClass()) && OptionalModule.isEmptyOptional(value));
+            if (isAbsent ? defaultsToAbsent : (defaultsToEmpty || !looksEmpty(value))) {
+                return false;
+            }
+            boolean isDefault = RecordLikeClass.of(owner.getClass()).isDefault(owner, defaultIndex);
+            if (isDefault && cachesDefault) {
+                defaultsToAbsent = isAbsent;
+                defaultsToEmpty = !isAbsent;
+            }
+            return !isDefault;
         }
     }
 }

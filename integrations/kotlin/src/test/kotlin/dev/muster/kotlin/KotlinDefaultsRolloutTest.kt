@@ -1,0 +1,79 @@
+package dev.muster.kotlin
+
+import dev.muster.sharding.DurableEntity
+import dev.muster.sharding.Request
+import dev.muster.sharding.Wire
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException
+import dev.muster.sharding.foundation.codec.RolloutGuard
+import dev.muster.sharding.foundation.codec.TypeProtocol
+import dev.muster.sharding.foundation.codec.UpcastRegistry
+import org.assertj.core.api.Assertions.assertThat
+import org.assertj.core.api.Assertions.assertThatThrownBy
+import org.junit.jupiter.api.Test
+
+/** The new release adds properties with defaults, so that null and false are values in them. */
+class KotlinDefaultsRolloutTest {
+    @Wire("Profile")
+    class Old : DurableEntity<Old, Old.State>(State("", 0)) {
+        data class State(val name: String, val visits: Int)
+
+        data class Put(val name: String) : Request<Old, Unit>
+
+        init {
+            on(Put::class.java) { reply(Unit) }
+        }
+    }
+
+    @Wire("Profile")
+    class New : DurableEntity<New, New.State>(State("", 0)) {
+        data class State(
+            val name: String,
+            val visits: Int,
+            val plan: String? = "free",
+            val newsletter: Boolean = true,
+            val note: String? = null,
+        )
+
+        data class Put(val name: String, val limit: Int? = 0, val note: String? = null) : Request<New, Unit>
+
+        init {
+            on(Put::class.java) { reply(Unit) }
+        }
+    }
+
+    private val old = TypeProtocol(Old::class.java, setOf(Old.Put::class.java), UpcastRegistry())
+    private val new = TypeProtocol(New::class.java, setOf(New.Put::class.java), UpcastRegistry())
+    private val cleared = New.State("ann", 1, plan = null, newsletter = false)
+
+    @Test
+    fun an_old_node_refuses_a_request_whose_null_replaces_a_default() {
+        assertThatThrownBy { old.decodeRequest(new.encodeSentRequest(New.Put("ann", limit = null))) }
+            .isInstanceOf(ReleaseMismatchException::class.java)
+    }
+
+    @Test
+    fun an_old_node_accepts_a_request_whose_null_is_the_default() {
+        assertThat(old.decodeRequest(new.encodeSentRequest(New.Put("ann")))).isEqualTo(Old.Put("ann"))
+    }
+
+    @Test
+    fun an_explicit_null_survives_an_edit_on_an_old_node() {
+        val guard = RolloutGuard().apply { update(null, true) }
+        val edit = old.encodeState(Old.State("ann", 2))
+
+        val stored = guard.keepUnknownComponents(old, new.encodeState(cleared), edit, false) ?: edit
+
+        assertThat(new.decodeState(stored).valueEvenIfPartial()).isEqualTo(cleared.copy(visits = 2))
+    }
+
+    @Test
+    fun an_old_reader_counts_only_a_replaced_default_as_a_value() {
+        val decoded = old.decodeState(new.encodeState(cleared))
+
+        val values = listOf("plan", "newsletter", "note").filter { name ->
+            decoded.findIgnored { it.hasValue() && it.component().name() == name }.isPresent
+        }
+
+        assertThat(values).containsExactly("plan", "newsletter")
+    }
+}
