@@ -2,7 +2,6 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.bridge.TypeProtocols;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -122,9 +121,10 @@ class ReplacedRecordsTest {
     }
 
     private static List<String> findCarried(EntityType<?> next) {
-        return new TypeProtocols(List.of(next))
-                .findCarriedComponents(
-                        new TypeProtocols(List.of(EntityType.of(Old.Lot.class, Old.Lot::new))).schemaLines());
+        return ProtocolTable.of(List.of(next))
+                .types()
+                .findCarriedComponents(ProtocolTable.of(List.of(EntityType.of(Old.Lot.class, Old.Lot::new)))
+                        .entries());
     }
 
     private static New.State newBid(String payer, long cents, String payerCard, String bidCard) {
