@@ -4,6 +4,7 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Workflow;
+import dev.muster.sharding.cluster.release.PlanOptionality;
 import dev.muster.sharding.cluster.release.RolloutCheck;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.foundation.codec.ProcessType;
@@ -105,7 +106,7 @@ public final class TypeProtocols {
                         type.schema().lines().stream(),
                         type.isEventSourced()
                                 ? Stream.of(retentionLine(type.name(), typesWithRetention.contains(type.name())))
-                                : Stream.empty()))
+                                : PlanOptionality.markOf(type).stream()))
                 .sorted()
                 .toList();
     }

@@ -75,6 +75,11 @@ public final class WorkflowType implements ProcessType {
     }
 
     @Override
+    public boolean hasOptionalPlan() {
+        return WireCodec.isOptional(planTypeOf(workflowClass));
+    }
+
+    @Override
     public List<String> steps() {
         return steps;
     }

@@ -85,7 +85,8 @@ public record ReleaseContract(
      * @param releases the application's releases in the order in which they first became the contract's, each as its
      *     checksum and that of this type
      * @param newerComponents the names of the stored components that the contract's release lacks and must keep
-     * @param namesakeMarks the {@linkplain EntitySchema#namesakeMarks marks} of the current lines, as far as they are known
+     * @param marks the {@linkplain EntitySchema#namesakeMarks marks} of the current lines and that of {@link PlanOptionality},
+     *     as far as they are known
      */
     public record TypeContract(
             List<String> currentLines,
@@ -94,7 +95,7 @@ public record ReleaseContract(
             boolean hasOtherRelease,
             SortedSet<String> newerComponents,
             List<String> releases,
-            List<String> namesakeMarks) {
+            List<String> marks) {
         private static final int MAX_RELEASES = 100;
 
         public TypeContract {
@@ -102,7 +103,7 @@ public record ReleaseContract(
             legacyLines = List.copyOf(legacyLines);
             abortedLines = List.copyOf(abortedLines);
             releases = List.copyOf(releases);
-            namesakeMarks = List.copyOf(namesakeMarks);
+            marks = List.copyOf(marks);
             newerComponents = Collections.unmodifiableSortedSet(new TreeSet<>(newerComponents));
         }
 
@@ -118,17 +119,15 @@ public record ReleaseContract(
             }
             List<List<String>> all = new ArrayList<>(abortedLines);
             all.add(stored);
-            return new TypeContract(
-                    currentLines, legacyLines, all, hasOtherRelease, newerComponents, releases, namesakeMarks);
+            return new TypeContract(currentLines, legacyLines, all, hasOtherRelease, newerComponents, releases, marks);
         }
 
         TypeContract withOtherRelease() {
-            return new TypeContract(
-                    currentLines, legacyLines, abortedLines, true, newerComponents, releases, namesakeMarks);
+            return new TypeContract(currentLines, legacyLines, abortedLines, true, newerComponents, releases, marks);
         }
 
         /** Notes a release of the application in which the type has its current schema. */
-        TypeContract withRelease(String checksum, EntitySchema schema) {
+        TypeContract withRelease(String checksum, TypeProtocol protocol) {
             List<String> all =
                     new ArrayList<>(releases.subList(Math.max(0, releases.size() + 1 - MAX_RELEASES), releases.size()));
             all.add(checksum + ":" + checksumOf(currentLines));
@@ -139,7 +138,8 @@ public record ReleaseContract(
                     hasOtherRelease,
                     newerComponents,
                     indexOf(checksum + ":.*") >= 0 ? releases : all,
-                    schema.namesakeMarks());
+                    Stream.concat(protocol.schema().namesakeMarks().stream(), PlanOptionality.markOf(protocol).stream())
+                            .toList());
         }
 
         /** Forgets the place of a release that reads newer components again, so that it becomes the latest. */
@@ -150,13 +150,7 @@ public record ReleaseContract(
             return stillNewer.containsAll(newerComponents)
                     ? this
                     : new TypeContract(
-                            currentLines,
-                            legacyLines,
-                            abortedLines,
-                            hasOtherRelease,
-                            newerComponents,
-                            others,
-                            namesakeMarks);
+                            currentLines, legacyLines, abortedLines, hasOtherRelease, newerComponents, others, marks);
         }
 
         /** Returns whether a release of the application has served before the latest one with the current schema. */
@@ -198,7 +192,7 @@ public record ReleaseContract(
      */
     public List<String> findDataLosses(Collection<TypeProtocol> protocols) {
         return Stream.concat(
-                        findRenamedTypes(protocols).stream(),
+                        findRefusedTypes(protocols).stream(),
                         findRisks(protocols).stream()
                                 .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
                                 .map(DataRisk::toString))
@@ -206,10 +200,16 @@ public record ReleaseContract(
                 .toList();
     }
 
-    List<String> findRenamedTypes(Collection<TypeProtocol> protocols) {
+    /** Returns one message for each change that is refused whatever is stored, because no search could rule out a loss. */
+    List<String> findRefusedTypes(Collection<TypeProtocol> protocols) {
         return protocols.stream()
-                .filter(protocol -> !types.containsKey(protocol.name()))
-                .flatMap(protocol -> findProbableRename(protocol, protocols).stream())
+                .map(protocol -> {
+                    TypeContract type = types.get(protocol.name());
+                    return type == null
+                            ? findProbableRename(protocol, protocols)
+                            : PlanOptionality.findChange(type.marks(), protocol);
+                })
+                .flatMap(Optional::stream)
                 .toList();
     }
 
@@ -405,7 +405,7 @@ public record ReleaseContract(
             next.put(
                     protocol.name(),
                     type.currentLines().equals(lines)
-                            ? type.withRelease(releaseChecksum(protocols), protocol.schema())
+                            ? type.withRelease(releaseChecksum(protocols), protocol)
                             : type.withOtherRelease());
             WorkflowStepHistory before = steps.getOrDefault(protocol.name(), WorkflowStepHistory.EMPTY);
             if (!protocol.steps().isEmpty()) {
@@ -510,7 +510,7 @@ public record ReleaseContract(
                                     : typeContract
                                             .withoutReturned(releaseChecksum(protocols), newer)
                                             .settleTo(lines, newer))
-                            .withRelease(releaseChecksum(protocols), protocol.schema()));
+                            .withRelease(releaseChecksum(protocols), protocol));
         }
         joinedReleases
                 .values()
@@ -534,7 +534,7 @@ public record ReleaseContract(
      */
     public Optional<EntitySchema> readerSchema(String typeName) {
         return Optional.ofNullable(types.get(typeName))
-                .map(type -> EntitySchema.ofMarked(typeName, type.currentLines(), type.namesakeMarks()));
+                .map(type -> EntitySchema.ofMarked(typeName, type.currentLines(), type.marks()));
     }
 
     /**
@@ -548,6 +548,7 @@ public record ReleaseContract(
      *   <li>{@code !} for a type and one of its newer components
      *   <li>{@code ^} for a type and one of its releases
      *   <li>{@code /} and {@code //} for a namesake that is not stored, or only in legacy versions
+     *   <li>{@code ///} for whether a workflow's plan is optional
      *   <li>{@code >} for the steps of a workflow
      *   <li>{@code -} for an absent type
      *   <li>{@code +} and a protocol hash for a line of a joined release
@@ -558,7 +559,7 @@ public record ReleaseContract(
         for (Map.Entry<String, TypeContract> type : types.entrySet()) {
             TypeContract typeContract = type.getValue();
             typeContract.currentLines().forEach(line -> text.add("= " + line));
-            text.addAll(typeContract.namesakeMarks());
+            text.addAll(typeContract.marks());
             addNumbered(text, "", typeContract.legacyLines());
             addNumbered(text, "~", typeContract.abortedLines());
             typeContract.newerComponents().forEach(name -> text.add("! " + type.getKey() + " " + name));

@@ -106,7 +106,7 @@ public final class ReleaseManager {
      * Reads the contract without changing it.
      *
      * @return the contract, which is empty if this node has no persistent types; fails with
-     *     {@link UnreadableStoreException} if an entity type was probably renamed
+     *     {@link UnreadableStoreException} if an entity type was probably renamed, or its {@link PlanOptionality} has changed
      */
     public CompletionStage<ReleaseContract> readContract() {
         return updateWithRetries(UnaryOperator.identity(), () -> false, MAX_RETRIES);
@@ -276,7 +276,7 @@ public final class ReleaseManager {
             return CompletableFuture.completedFuture(ReleaseContract.EMPTY);
         }
         return store.read().thenCompose(stored -> {
-            List<String> losses = stored.contract().findRenamedTypes(protocols());
+            List<String> losses = stored.contract().findRefusedTypes(protocols());
             if (!losses.isEmpty()) {
                 throw new UnreadableStoreException(losses);
             }

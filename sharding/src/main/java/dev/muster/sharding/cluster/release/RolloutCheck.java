@@ -37,6 +37,7 @@ public final class RolloutCheck {
         for (TypeProtocol protocol : protocols) {
             EntitySchema previous = previousSchemas.get(protocol.name());
             if (previous != null) {
+                PlanOptionality.findChange(previousLines, protocol).ifPresent(problems::add);
                 SchemaComparison previousToCurrent = new SchemaComparison(
                                 previous, protocol.schema(), protocol.explicitNames()::contains)
                         .skipRequests(WorkflowType.PLAN_COPIES);
@@ -85,6 +86,7 @@ public final class RolloutCheck {
         for (TypeProtocol protocol : protocols) {
             EntitySchema previous = previousSchemas.get(protocol.name());
             if (previous != null) {
+                PlanOptionality.findChange(previousLines, protocol).ifPresent(problems::add);
                 new SchemaComparison(protocol.schema(), previous, name -> true)
                         .compareStoredData()
                         .forEach(incompatibility ->

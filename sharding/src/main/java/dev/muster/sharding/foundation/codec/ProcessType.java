@@ -12,6 +12,9 @@ public interface ProcessType {
     /** Returns the type of the stored state. */
     JavaType stateType();
 
+    /** Returns whether the application's part of the state is an optional, which the protocol lines do not show. */
+    boolean hasOptionalPlan();
+
     /**
      * Changes the tree of a stored state so that each part has the place that its successor has in the next state. The
      * components that this release lacks are then copied by place.

@@ -379,4 +379,9 @@ public final class WireCodec {
             return name.isEmpty() ? null : PropertyName.construct(name);
         }
     }
+
+    /** Returns whether a type is {@code Optional} or one of its primitive variants. */
+    public static boolean isOptional(JavaType type) {
+        return OptionalModule.isOptional(type.getRawClass());
+    }
 }
