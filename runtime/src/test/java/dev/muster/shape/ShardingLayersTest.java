@@ -83,9 +83,9 @@ class ShardingLayersTest {
             runtime.ApplicationKit: testkit.simulation
             runtime.EntityContext:  core.behavior.EntityBehavior testkit.simulation
             runtime.EntityContext:  core.pipe.OwnedResources core.pipe.SelfPassivation
-            runtime.admin:          spi.RepairPreview
+            runtime.admin:          spi.RepairPreview foundation.codec.DeletionHold
             runtime.api:            foundation.json foundation.schema spi.RejectionCodes spi.WorkflowRuntime
-            runtime.consumer:       testkit.simulation
+            runtime.consumer:       testkit.simulation foundation.codec.DeletionHold
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
             runtime.kit:            classfile testkit.simulation foundation.request.SuspendedSenders

@@ -61,6 +61,7 @@ public final class AdminRoutes {
                 .get("/muster/erasures", jsonHandler(request -> erasures.listUnfinished()))
                 .get("/muster/events", jsonHandler(entities::listEvents))
                 .get("/muster/messages", jsonHandler(messages::queryOverdue))
+                .post("/muster/erasures/force", jsonHandler(erasures::force))
                 .post("/muster/messages/retry", jsonHandler(messages::retry))
                 .post("/muster/messages/discard", jsonHandler(messages::discard))
                 .post("/muster/limits/resume", jsonHandler(new LimitEndpoints(node, types)::resume))

@@ -118,6 +118,11 @@ final class MemberQueryHandler {
                 MessageEndpoints.repairLocal(node.system(), query);
             case SubscriptionRows.QUERY -> SubscriptionRows.listLocal(node.system());
 
+            case ErasureEndpoints.LIST_QUERY -> ErasureEndpoints.listLocal(node.system(), selectedTypes);
+            case ErasureEndpoints.FORCE_QUERY ->
+                selectedTypes.stream()
+                        .map(type -> ErasureEndpoints.forceLocal(node.system(), type.name(), query))
+                        .toList();
             case "decisions" -> listDecisions();
             case "log" ->
                 List.of(LogLevels.setLevel(

@@ -2,8 +2,10 @@ package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.reading.StoreReader.EventPage;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.foundation.codec.DeletionHold;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.List;
@@ -78,5 +80,25 @@ interface ConsumerHost {
     /** Blocks until entities have handled the messages of a paused consumer. A simulation cannot reset a consumer. */
     default void awaitMessagesDelivered(String consumerKey) {
         throw new UnsupportedOperationException();
+    }
+
+    DeletionHold deletionHoldOf(Class<?> entityClass);
+
+    /** Reads the next page of a type's events, without gaps or any other entries. May block. */
+    EventPage readEvents(String typeName, EventOffset after);
+
+    /** Returns whether an earlier version of Muster may have stalled a share of the type, without storing that. */
+    default boolean mayInheritStall(String typeName) {
+        return false;
+    }
+
+    /** Reads a share's state from the store, without the share. May block. */
+    ConsumerShare.OffsetState readState(ShareId shareId);
+
+    default void onShareHeld() {}
+
+    /** Returns false only if no node of the cluster has ever called {@link #onShareHeld}. */
+    default boolean mayHaveHeldShares() {
+        return true;
     }
 }

@@ -48,10 +48,14 @@ import org.slf4j.Logger;
  * <p>To skip a failing event, the share first stores a record of the skip in its state, and then opens a new reader,
  * which moves the offset past every event that has such a record. The record is thus the decision itself: after a crash
  * or a hand-off, the next owner skips the same event, and no event is skipped without a record.
+ *
+ * <p>A share that its node's release stalls is <em>held</em> until it has caught up, on whichever node. No entity deletes the
+ * unread events of a held share (ADR 95).
  */
 @Wire(ConsumerShare.TYPE_NAME)
 final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.OffsetState> implements Drainable {
     static final String TYPE_NAME = "muster-consumer";
+    static final OffsetState INITIAL_STATE = new OffsetState(EventOffset.START.text(), 1, false, List.of(), false);
 
     private static final Logger LOG = OneLineLogger.of(ConsumerShare.class);
     private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(100), Duration.ofMinutes(1));
@@ -73,6 +77,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     private static final String RETRY_TIMER = "try again";
     private static final String REPORT_TIMER = "report";
+    private static final String HOLD_TIMER = "hold";
+    private static final Duration CATCH_UP_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private enum Phase {
         OPENING,
@@ -112,9 +118,10 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
      * @param offset the offset up to which events are handled; not used if the target stores offsets itself
      * @param run the run number, which starts at 1 and increases with every reset
      * @param skips the latest skips, oldest first; missing from a state that an earlier version stored
+     * @param isHeld whether a release has stalled the share, and it has not caught up since
      */
     @Wire("Progress")
-    record OffsetState(String offset, long run, boolean isPaused, List<StoredSkip> skips) {
+    record OffsetState(String offset, long run, boolean isPaused, List<StoredSkip> skips, boolean isHeld) {
         OffsetState {
             skips = Objects.requireNonNullElse(skips, List.of());
         }
@@ -124,7 +131,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             List<StoredSkip> latest =
                     new ArrayList<>(skips.subList(Math.max(0, skips.size() + 1 - MAX_RECORDED_SKIPS), skips.size()));
             latest.add(new StoredSkip(run, skipped));
-            return new OffsetState(offset, run, isPaused, List.copyOf(latest));
+            return new OffsetState(offset, run, isPaused, List.copyOf(latest), isHeld);
         }
 
         /** Returns the keys of the events that are skipped in the current run. */
@@ -136,15 +143,42 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         }
 
         OffsetState withOffset(String newOffset) {
-            return new OffsetState(newOffset, run, isPaused, skips);
+            return new OffsetState(newOffset, run, isPaused, skips, isHeld);
         }
 
         OffsetState withPaused(boolean paused) {
-            return new OffsetState(offset, run, paused, skips);
+            return new OffsetState(offset, run, paused, skips, isHeld);
+        }
+
+        OffsetState withHeld(boolean held) {
+            return new OffsetState(offset, run, isPaused, skips, held);
+        }
+
+        Position toPosition() {
+            EventOffset stored = new EventOffset(offset);
+            return Position.of(isHeld, stored, ShareLayout.fromStoredOffset(stored), null);
         }
 
         OffsetState resetToStart(long minRun) {
-            return new OffsetState(EventOffset.START.text(), Math.max(minRun, run + 1), isPaused, skips);
+            return new OffsetState(EventOffset.START.text(), Math.max(minRun, run + 1), isPaused, skips, false);
+        }
+    }
+
+    /**
+     * How far a share has come.
+     *
+     * @param layouts the share's layout, or all that it may still elect
+     * @param started the event that the target of a held share is handling
+     */
+    @Wire("Position")
+    record Position(boolean isHeld, String offset, List<ShareLayout> layouts, Optional<EventRef> started) {
+        static Position of(
+                boolean isHeld, EventOffset offset, @Nullable ShareLayout layout, @Nullable EventRef started) {
+            return new Position(
+                    isHeld,
+                    offset.text(),
+                    layout == null ? List.of(ShareLayout.values()) : List.of(layout),
+                    Optional.ofNullable(started));
         }
     }
 
@@ -154,6 +188,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
      * @param waitingSince the time at which the next unhandled event was stored; empty if there is none
      * @param failure the reason why the share is stalled; empty if it is not
      * @param stall the details of the failure; an earlier version sends neither these nor the skips
+     * @param position empty if an earlier version has sent the report
      */
     @Wire("Report")
     record StatusReport(
@@ -161,10 +196,18 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             Optional<Instant> waitingSince,
             Optional<String> failure,
             Optional<Stall> stall,
-            List<StoredSkip> skips) {
+            List<StoredSkip> skips,
+            Optional<Position> position) {
         StatusReport {
+            position = Objects.requireNonNullElse(position, Optional.empty());
             stall = Objects.requireNonNullElse(stall, Optional.empty());
             skips = Objects.requireNonNullElse(skips, List.of());
+        }
+
+        boolean isHeld() {
+            return position.map(Position::isHeld)
+                    .orElseGet(() ->
+                            failure.filter(ConsumerFailures::isCausedByRelease).isPresent());
         }
 
         Optional<StalledShare> toStalledShare(String consumerName, int share, Instant now) {
@@ -239,6 +282,11 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
      */
     record TellReport() implements Command<Void> {}
 
+    /** Stores that the share is held, and checks whether it has caught up. */
+    record CheckHold() implements Command<Void> {}
+
+    record HoldChecked(long attempt, boolean hasCaughtUp) implements Command<Void> {}
+
     private final Consumers consumers;
     private final Waiting<Void> idleWaiters = new Waiting<>();
     private @Nullable AttachedConsumer<?> consumer;
@@ -252,6 +300,11 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     private Phase phase = Phase.BACKING_OFF;
     private boolean isDraining;
+
+    /** Is ahead of the stored flag until {@link CheckHold} has been handled. */
+    private boolean isHeld;
+
+    private boolean isCheckingHold;
     private volatile boolean isStopped;
     /** Whether a skip has stopped the batch in progress, so that the reader must be replaced when that batch ends. */
     private boolean isReaderOutdated;
@@ -278,7 +331,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     private int timeoutCount;
 
     ConsumerShare(Consumers consumers) {
-        super(new OffsetState(EventOffset.START.text(), 1, false, List.of()));
+        super(INITIAL_STATE);
         this.consumers = consumers;
         on(Wake.class, wake -> done());
         on(Pause.class, pause -> setPaused(true));
@@ -294,6 +347,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         on(Read.class, this::onRead);
         on(Handled.class, this::onHandled);
         on(Failed.class, this::onFailed);
+        on(CheckHold.class, check -> onCheckHold());
+        on(HoldChecked.class, this::onHoldChecked);
         on(TryAgain.class, again -> {
             openReader(state());
             return done();
@@ -309,6 +364,10 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     @Override
     protected void onActivate() {
         openReader(state());
+        if (state().isHeld()
+                || (consumer != null && !state().isPaused() && consumer.host().mayInheritStall(consumer.typeName()))) {
+            hold();
+        }
     }
 
     @Override
@@ -322,7 +381,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         if (reader != null) {
             reader.setHalted(true);
         }
-        return isIdle();
+        return isIdle() && isHeld == state().isHeld();
     }
 
     @Override
@@ -370,6 +429,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         failure = null;
         waitingSince = null;
         election = null;
+        isHeld = false;
         openReader(start);
         return save(start).thenDone();
     }
@@ -432,8 +492,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
                     new Failure(
                             Phase.OPENING,
                             nextStall(
-                                    null,
-                                    "this node was started without this consumer; register the same consumers on all nodes")),
+                                    null, ConsumerFailures.NO_CONSUMER + "; register the same consumers on all nodes")),
                     BACKOFF);
             return;
         }
@@ -456,6 +515,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         }
         EventOffset replaced = requireReader().replacedOffset();
         clearFailureFromPhase(Phase.OPENING);
+        checkHoldLater();
         readNextBatch();
         publishReport();
         return replaced == null
@@ -572,6 +632,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     private void closeReaderAndScheduleRetry(Failure newFailure, Backoff backoff) {
         failure = newFailure;
+        if (ConsumerFailures.isCausedByRelease(newFailure.stall().reason())) {
+            hold();
+        }
         attempt = 0;
         reader = null;
         enterPhase(Phase.BACKING_OFF);
@@ -579,6 +642,58 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         consecutiveFailures = backoff.countFailure(consecutiveFailures);
         timers().after(RETRY_TIMER, backoff.delay(consecutiveFailures), new TryAgain());
         publishReport();
+    }
+
+    private void hold() {
+        if (!isHeld) {
+            isHeld = true;
+            consumers.onShareHeld();
+            pipe(CompletableFuture.completedFuture(true), now -> new CheckHold());
+        }
+    }
+
+    private Effect<Void> onCheckHold() {
+        if (isHeld && isReaderOpen() && failure == null && !state().isPaused() && !isCheckingHold) {
+            long currentAttempt = attempt;
+            isCheckingHold = true;
+            pipe(
+                    requireReader().checkCaughtUp(),
+                    hasCaughtUp -> new HoldChecked(currentAttempt, hasCaughtUp),
+                    failed -> new HoldChecked(currentAttempt, false));
+        } else {
+            checkHoldLater();
+        }
+        return storeHold();
+    }
+
+    private Effect<Void> onHoldChecked(HoldChecked checked) {
+        isCheckingHold = false;
+        isHeld &= !(checked.attempt() == attempt && checked.hasCaughtUp());
+        checkHoldLater();
+        return storeHold();
+    }
+
+    private void checkHoldLater() {
+        if (isHeld && reader != null) {
+            timers().after(HOLD_TIMER, CATCH_UP_CHECK_INTERVAL, new CheckHold());
+        }
+    }
+
+    private Effect<Void> storeHold() {
+        return isHeld == state().isHeld()
+                ? done()
+                : save(state().withHeld(isHeld)).thenDone();
+    }
+
+    private boolean isReaderOpen() {
+        return phase != Phase.OPENING && phase != Phase.BACKING_OFF;
+    }
+
+    private Position position() {
+
+        return isReaderOpen()
+                ? requireReader().position(isHeld, phase == Phase.HANDLING)
+                : state().withHeld(isHeld).toPosition();
     }
 
     private void clearFailureFromPhase(Phase completedPhase) {
@@ -661,7 +776,13 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         Optional<Stall> stall = Optional.ofNullable(currentStall());
         // The reason of an overdue step already contains the event's key.
         Optional<String> text = stall.map(isCurrentStepOverdue() ? Stall::reason : Stall::describe);
-        return new StatusReport(state().isPaused(), Optional.ofNullable(waitingSince), text, stall, state().skips());
+        return new StatusReport(
+                state().isPaused(),
+                Optional.ofNullable(waitingSince),
+                text,
+                stall,
+                state().skips(),
+                Optional.of(position()));
     }
 
     private @Nullable Stall currentStall() {

@@ -61,6 +61,7 @@ public final class Consumers implements NodeFeature {
     private volatile Map<String, AttachedConsumer<?>> consumersByName = Map.of();
 
     private volatile Platform platform = Platform.Real.INSTANCE;
+    private volatile Runnable onShareHeld = () -> {};
 
     private record TimestampedReport(ConsumerShare.StatusReport statusReport, long atNanos) {}
 
@@ -121,6 +122,11 @@ public final class Consumers implements NodeFeature {
         definitions.forEach(definition -> byName.put(definition.name(), new AttachedConsumer<>(definition, host)));
         platform = host.platform();
         consumersByName = byName;
+        Map<Class<?>, List<AttachedConsumer<?>>> byType = new LinkedHashMap<>();
+        definitions.forEach(definition -> byType.computeIfAbsent(definition.entityClass(), type -> new ArrayList<>())
+                .add(requireConsumer(definition.name())));
+        byType.forEach((type, ofType) -> host.deletionHoldOf(type).setReaders(new TypeReaders(host, ofType)));
+        onShareHeld = host::onShareHeld;
     }
 
     /**
@@ -215,6 +221,10 @@ public final class Consumers implements NodeFeature {
 
     Instant now() {
         return platform.now();
+    }
+
+    void onShareHeld() {
+        onShareHeld.run();
     }
 
     long nextAttemptId() {

@@ -8,11 +8,16 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
+import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.reading.StoreReader.EventPage;
 import dev.muster.runtime.feature.NodeServices;
+import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Sharding;
+import dev.muster.sharding.bridge.ConsumedTypes;
 import dev.muster.sharding.bridge.StoredSizes;
+import dev.muster.sharding.foundation.codec.DeletionHold;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,6 +40,9 @@ final class NodeConsumerHost implements ConsumerHost {
 
     /** An event takes one more place in a batch for this many bytes, so a batch holds about 512 KiB or one event. */
     private static final int BYTES_PER_WEIGHT = (512 << 10) / ShareReader.MAX_BATCH_SIZE;
+
+    private static final int CUSTOM_PAGE_SIZE = 500;
+    private static final Duration CUSTOM_PAGE_TIME = Duration.ofSeconds(2);
 
     private final NodeServices node;
     private final Sharding sharding;
@@ -146,6 +154,61 @@ final class NodeConsumerHost implements ConsumerHost {
                 .runWith(
                         Sink.<List<EntityEvent<Object>>>queue().withAttributes(Attributes.inputBuffer(1, 1)),
                         node.system()));
+    }
+
+    @Override
+    public DeletionHold deletionHoldOf(Class<?> entityClass) {
+        return ConsumedTypes.deletionHoldOf(node.system(), storedName(entityClass));
+    }
+
+    @Override
+    public boolean mayInheritStall(String typeName) {
+        return ConsumedTypes.hasReplacedSchema(node.system(), ConsumerShare.TYPE_NAME)
+                && ConsumedTypes.hasReplacedSchema(node.system(), typeName);
+    }
+
+    @Override
+    public EventPage readEvents(String typeName, EventOffset after) {
+        if (!eventLogStalledFor().isZero()) {
+            throw new IllegalStateException("the event log is stalled");
+        }
+        EventPage page = eventLog instanceof ConsumerLog ? readStore(typeName, after) : readCustomLog(typeName, after);
+        return new EventPage(
+                page.events().stream()
+                        .filter(entry -> !entry.isGap() && isForConsumers(entry))
+                        .toList(),
+                page.next(),
+                page.hasMore());
+    }
+
+    @Override
+    public ConsumerShare.OffsetState readState(ShareId shareId) {
+        try (StoreReader reader = NodeStore.open(node.system()).openReader()) {
+            return reader.readState(ConsumerShare.TYPE_NAME + "|" + shareId.entityId())
+                    .map(stored -> (ConsumerShare.OffsetState)
+                            ConsumedTypes.decodeState(node.system(), ConsumerShare.TYPE_NAME, stored.value()))
+                    .orElse(ConsumerShare.INITIAL_STATE);
+        }
+    }
+
+    private EventPage readStore(String typeName, EventOffset after) {
+        try (StoreReader reader = NodeStore.open(node.system()).openReader()) {
+            return reader.readEvents(typeName, after);
+        }
+    }
+
+    /** A custom log does not report its end, so a page that does not fill in time counts as the last. */
+    private EventPage readCustomLog(String typeName, EventOffset after) {
+        List<EntityEvent<Object>> events = eventLog.events(typeName, Slices.ALL, after)
+                .take(CUSTOM_PAGE_SIZE)
+                .takeWithin(CUSTOM_PAGE_TIME)
+                .runWith(Sink.<EntityEvent<Object>>seq(), node.system())
+                .toCompletableFuture()
+                .join();
+        return new EventPage(
+                events,
+                events.isEmpty() ? after : events.get(events.size() - 1).offset(),
+                events.size() == CUSTOM_PAGE_SIZE);
     }
 
     private Source<EntityEvent<Object>, NotUsed> follow(

@@ -30,4 +30,8 @@ final class RecentSequenceNrs {
                         .filter(event -> event.sequenceNr() > byPersistenceId.getOrDefault(event.persistenceId(), 0L))
                         .toList();
     }
+
+    synchronized long lastOf(String persistenceId) {
+        return byPersistenceId.getOrDefault(persistenceId, 0L);
+    }
 }

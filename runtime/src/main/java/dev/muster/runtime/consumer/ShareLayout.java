@@ -1,6 +1,7 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.Slices;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,5 +48,11 @@ enum ShareLayout {
     EventOffset toLogOffset(EventOffset stored) {
         return new EventOffset(
                 stored.text().substring(prefix.length() + (requiresErasures(stored) ? ERASURES_MARK.length() : 0)));
+    }
+
+    /** Returns the index of the share that reads an entity's events. */
+    int shareOf(String persistenceId) {
+        int slice = Slices.of(persistenceId);
+        return this == STRIPES ? slice % ShareId.SHARE_COUNT : slice / (Slices.COUNT / ShareId.SHARE_COUNT);
     }
 }

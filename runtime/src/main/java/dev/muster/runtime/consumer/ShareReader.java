@@ -51,6 +51,7 @@ final class ShareReader<V> {
     private final CompletableFuture<Instant> closed = new CompletableFuture<>();
 
     private final RecentSequenceNrs handled = new RecentSequenceNrs();
+    private final CatchUp catchUp;
 
     private volatile boolean isHalted;
     /** Whether the feed was opened before the end of a pause. */
@@ -86,6 +87,7 @@ final class ShareReader<V> {
         this.run = from.run();
         this.skippedKeys = from.skippedKeys();
         this.election = election;
+        this.catchUp = new CatchUp(new BacklogScanner(consumer, share), handled);
         this.host = consumer.host();
         this.previousReaderIdle = previousReaderIdle;
         this.inProgress = previousReaderIdle;
@@ -113,9 +115,8 @@ final class ShareReader<V> {
      */
     private CompletionStage<Void> updateErasuresMark(ShareLayout storedLayout, EventOffset from) {
         if (ShareLayout.requiresErasures(from) && !consumer.handlesErasures()) {
-            throw new IllegalStateException(
-                    "the consumer has handled erasures, but has no erasure handler on this node;"
-                            + " finish the rollout, restore the handler, or reset the consumer");
+            throw new IllegalStateException(ConsumerFailures.NO_ERASURE_HANDLER
+                    + "; finish the rollout, restore the handler, or reset the consumer");
         }
         EventOffset position = storedLayout.toLogOffset(from);
         EventOffset wanted = storedLayout.toStoredOffset(position, consumer.marksOffsets());
@@ -367,6 +368,17 @@ final class ShareReader<V> {
         return stored.event() instanceof ConsumerLog.Undecodable
                 ? "(damaged)"
                 : StoredEventNames.nameOf(stored.event());
+    }
+
+    /** Returns how far the reader has come. It must have been opened. */
+    ConsumerShare.Position position(boolean isHeld, boolean isHandling) {
+        EntityEvent<?> current = isHeld && isHandling && isDecoded ? control.currentEvent() : null;
+        return ConsumerShare.Position.of(isHeld, offset, layout, current == null ? null : describeEvent(current));
+    }
+
+    /** See {@link CatchUp#check}. */
+    CompletionStage<Boolean> checkCaughtUp() {
+        return catchUp.check(position(true, false));
     }
 
     void abortWithTimeout(TimeoutException reason) {

@@ -2,15 +2,17 @@ package dev.muster.runtime.consumer;
 
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
-import dev.muster.persistence.Slices;
 import dev.muster.persistence.reading.ConsumerLog;
+import dev.muster.persistence.reading.StoreReader.EventPage;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.foundation.codec.DeletionHold;
 import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.testkit.simulation.SimulatedEventLog;
 import dev.muster.sharding.testkit.simulation.SimulatedEventLog.Element;
 import dev.muster.sharding.testkit.simulation.SimulatedEventLog.Selection;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
+import dev.muster.sharding.testkit.simulation.StoredEntity;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +48,7 @@ final class SimulatedConsumerHost implements ConsumerHost {
     }
 
     static int shareIndexOf(String persistenceId) {
-        return Slices.of(persistenceId) % ShareId.SHARE_COUNT;
+        return ShareLayout.STRIPES.shareOf(persistenceId);
     }
 
     /** Returns the position in the log of a share's stored offset, or -1 if no simulation has written it. */
@@ -172,4 +174,43 @@ final class SimulatedConsumerHost implements ConsumerHost {
             }
         };
     }
+
+    @Override
+    public DeletionHold deletionHoldOf(Class<?> entityClass) {
+        return eventLog.deletionHoldOf(entityClass);
+    }
+
+    @Override
+    public EventPage readEvents(String typeName, EventOffset after) {
+        List<EntityEvent<Object>> events = eventLog
+                .elementsAfter(
+                        new Selection(typeName, id -> true, false),
+                        after.equals(EventOffset.START) ? 0 : Long.parseLong(after.text()))
+                .stream()
+                .map(SimulatedConsumerHost::toEvent)
+                .filter(event -> !event.isGap())
+                .toList();
+        return new EventPage(
+                events, events.isEmpty() ? after : events.get(events.size() - 1).offset(), false);
+    }
+
+    @Override
+    public ConsumerShare.OffsetState readState(ShareId shareId) {
+        return (ConsumerShare.OffsetState)
+                new StoredEntity(node.cluster().store(), node.typeContextOf(ConsumerShare.class), shareId.entityId())
+                        .state();
+    }
+
+    @Override
+    public void onShareHeld() {
+        node.cluster().service(SomeShareHeld.class, SomeShareHeld::new);
+    }
+
+    /** Keeps checks whose result is known out of the traces. */
+    @Override
+    public boolean mayHaveHeldShares() {
+        return node.cluster().findService(SomeShareHeld.class).isPresent();
+    }
+
+    private record SomeShareHeld() {}
 }

@@ -224,7 +224,7 @@ class ConsumerSkipTest {
     @Test
     @Tag("real-time")
     void a_share_keeps_only_its_latest_records() {
-        OffsetState state = new OffsetState("", 1, false, List.of());
+        OffsetState state = new OffsetState("", 1, false, List.of(), false);
 
         for (int number = 1; number <= ConsumerShare.MAX_RECORDED_SKIPS + 1; number++) {
             state = state.withSkip(new SkippedEvent(new EventRef("Order", "o1", number, "Added"), Instant.EPOCH, ""));

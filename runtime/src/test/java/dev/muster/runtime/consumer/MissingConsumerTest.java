@@ -14,7 +14,12 @@ class MissingConsumerTest {
         consumers.onShareReport(
                 "bills|Order|3",
                 new ConsumerShare.StatusReport(
-                        false, Optional.empty(), Optional.of("missing"), Optional.empty(), List.of()));
+                        false,
+                        Optional.empty(),
+                        Optional.of("missing"),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.empty()));
 
         assertThat(consumers.failingSharesByConsumer()).isEmpty();
         assertThat(consumers.lagSecondsByConsumer()).isEmpty();

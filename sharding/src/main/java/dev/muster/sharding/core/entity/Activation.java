@@ -163,6 +163,10 @@ public final class Activation extends EntityMailbox {
             if (instance != null && registration.origin() == instance.trackerIfPresent()) {
                 startWaitingWrite(registration);
             }
+        } else if (message instanceof ErasureCheck.Verdict verdict) {
+            if (verdict.turn().instance() == instance) {
+                perform(lifecycle().onErasureChecked(verdict.reasonToWait().isEmpty(), conditions), verdict);
+            }
         } else if (message instanceof NoLease refused) {
             if (refused.instance() == instance) {
                 getOrCreateQueue().removeIf(this::tryHoldForLease); // The lease may be back already.
@@ -343,6 +347,8 @@ public final class Activation extends EntityMailbox {
                                         : new IllegalStateException("its shard has stopped"),
                                 Commit.Failure.FINAL);
 
+            case START_ERASURE -> turns().startCheckedErasure();
+            case POSTPONE_ERASURE -> turns().postponeErasure((ErasureCheck.Verdict) Objects.requireNonNull(subject));
             case ERASE_DATA -> storage.erase();
             case WITHDRAW_WAKEUP -> {
                 requireInstance().endRecovery(SUCCESS);

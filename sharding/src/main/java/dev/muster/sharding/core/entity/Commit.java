@@ -79,6 +79,8 @@ final class Commit {
     private enum State {
         OPEN,
         FULL,
+        /** An erasure is waiting for its {@link ErasureCheck}. */
+        CHECKING,
         STARTED
     }
 
@@ -259,6 +261,7 @@ final class Commit {
         } else {
             instance.storage().erase();
         }
+        mailbox.deletionHold().onErasureStarted(mailbox.entityId());
         mailbox.lifecycle().onErasureStarted(isRemembered);
         BehaviorOutput erase = Objects.requireNonNull(turn.effect());
         instance.featureFor(erase).perform(erase, turn);
@@ -346,8 +349,13 @@ final class Commit {
                         && request.delivery().isTell());
     }
 
+    void awaitErasureCheck() {
+        state = State.CHECKING;
+        mailbox.lifecycle().onWriteStarted();
+    }
+
     boolean isStarted() {
-        return state == State.STARTED;
+        return state == State.STARTED || state == State.CHECKING;
     }
 
     boolean isErasure() {

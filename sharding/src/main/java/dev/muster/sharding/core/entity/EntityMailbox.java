@@ -8,6 +8,7 @@ import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.sharding.core.lifecycle.Phase;
 import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.foundation.codec.DeletionHold;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -126,7 +127,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
      */
     final void postponeForRollout(RequestDelivery delivery, RuntimeException reason, boolean isRepeatable) {
         if (!letsWait(RequestObstacle.ROLLOUT, delivery)
-                || !getOrCreateWaitingTells().tryHoldForRollout(delivery, isRepeatable)) {
+                || !getOrCreateWaitingTells().tryHoldForRollout(delivery, reason, isRepeatable)) {
             entities().rejector().rejectForRelease(delivery, reason);
             return;
         }
@@ -258,6 +259,10 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     public final Platform platform() {
         return entities().platform();
+    }
+
+    final DeletionHold deletionHold() {
+        return entities().typeContext().rollout().deletionHold();
     }
 
     final Lifecycle lifecycle() {

@@ -156,7 +156,7 @@ public class Turn {
     /**
      * Arranges another attempt for an input whose effects have been discarded.
      *
-     * @param reason a {@link ReleaseMismatchException} or a {@link WriteBlockedException}
+     * @param reason a {@link ReleaseMismatchException}, an {@link ErasureHeldException} or a {@link WriteBlockedException}
      */
     protected void retryLater(RuntimeException reason) {}
 

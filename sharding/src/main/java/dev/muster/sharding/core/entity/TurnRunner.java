@@ -123,7 +123,11 @@ final class TurnRunner {
             fail(turn, fail.cause());
         } else if (output.isWrite() || output instanceof BehaviorOutput.Erase) {
             Commit alone = Commit.of(turn);
-            alone.start();
+            if (output.isWrite() || new ErasureCheck(turn).tryPassNow()) {
+                alone.start();
+            } else {
+                alone.awaitErasureCheck();
+            }
             commit = alone;
         } else if (held == null || !held.tryHoldTimer(output)) {
             if (output instanceof BehaviorOutput.DeferReply) {
@@ -172,6 +176,19 @@ final class TurnRunner {
         if (reason instanceof WriteBlockedException blocked) {
             instance.submit(blocked.isErasure() ? StoredWork.AWAITED_BY_ERASURE : StoredWork.AWAITED);
         }
+    }
+
+    /** Starts the erasure that has passed its {@link ErasureCheck}. */
+    void startCheckedErasure() {
+        Objects.requireNonNull(commit).start();
+    }
+
+    /** Undoes the turn whose erasure has not passed it. */
+    void postponeErasure(ErasureCheck.Verdict verdict) {
+        commit = null;
+        postpone(
+                verdict.turn(), new ErasureHeldException(verdict.reasonToWait().orElse("its node has lost its lease")));
+        notifyOrThrow();
     }
 
     void discardEffects(Turn turn) {

@@ -9,6 +9,8 @@ import dev.muster.sharding.foundation.request.WaitingTellCharge;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Without a lease, they are <em>held</em> here, and asks are refused.
- *   <li>During a rollout, they are held here too, and asks pass them.
+ *   <li>During a rollout, they are held here too, and asks pass them. The same goes for an erasure that waits for
+ *       a consumer, which may outlast the rollout.
  *   <li>After a failure of the store, they stay in the {@link Stash}, and the lifecycle restarts the entity for them. This
  *       class only accounts for them, until a write has succeeded.
  * </ul>
@@ -49,6 +52,9 @@ final class WaitingTells {
     private long retryAtNanos;
     private boolean wasPostponedInRollout;
     private boolean mayRetryEarly;
+
+    /** Whether the erasure that the first held tell has asked for may start. Null if the tells wait for anything else. */
+    private @Nullable CompletableFuture<Boolean> erasureCheck;
 
     WaitingTells(EntityMailbox mailbox) {
         this.mailbox = mailbox;
@@ -120,7 +126,12 @@ final class WaitingTells {
      *
      * @param isRepeatable whether a futile attempt has no effect
      */
-    boolean tryHoldForRollout(RequestDelivery tell, boolean isRepeatable) {
+    boolean tryHoldForRollout(RequestDelivery tell, RuntimeException cause, boolean isRepeatable) {
+        if (cause instanceof ErasureHeldException) {
+            hold(tell, RequestObstacle.ROLLOUT);
+            erasureCheck = CompletableFuture.completedFuture(false);
+            return true;
+        }
         if (!observeRollout().letsWait(true)) {
             return false;
         }
@@ -168,10 +179,17 @@ final class WaitingTells {
     /** Lets the mailbox receive the held tells again if their wait may be over. This object is its own timer message. */
     void beforeMessage(Object message) {
         isCheckScheduled &= message != this;
+        if (held.isEmpty()) {
+            erasureCheck = null;
+        } else if (message == this && erasureCheck != null && !erasureCheck.getNow(true)) {
+            erasureCheck =
+                    mailbox.deletionHold().checkErasure(mailbox.entityId()).thenApply(Optional::isEmpty);
+        }
         if (isReleasing || held.isEmpty() || !isRetryDue()) {
             return;
         }
         isReleasing = true;
+        erasureCheck = null;
         countsStash = true;
         for (RequestDelivery tell : takeHeld()) {
             mailbox.onRequestHeld(tell);
@@ -189,6 +207,9 @@ final class WaitingTells {
         }
         if (reason == RequestObstacle.NO_LEASE) {
             return entities.hasLease();
+        }
+        if (erasureCheck != null) {
+            return erasureCheck.getNow(false);
         }
         return !observeRollout().letsWait(true)
                 || (wasPostponedInRollout && !hasOtherRelease())

@@ -493,6 +493,18 @@ public final class Lifecycle {
         moveTo(isMarking ? Phase.MARKING : Phase.ERASING);
     }
 
+    /** Continues an erasure that has waited, as a write, for the consumers of the entity's events. */
+    public List<Output> onErasureChecked(boolean isAllowed, Conditions conditions) {
+        if (phase != Phase.WRITING) {
+            return NONE;
+        }
+        if (isAllowed && conditions.hasLease()) {
+            return List.of(Output.START_ERASURE);
+        }
+        moveTo(Phase.ACTIVE);
+        return List.of(Output.POSTPONE_ERASURE, Output.FINISH_INPUT);
+    }
+
     private List<Output> eraseData() {
         moveTo(Phase.ERASING);
         return List.of(Output.ERASE_DATA);

@@ -82,6 +82,11 @@ public enum Output {
     ABANDON_WRITE,
 
     // Erasing.
+
+    /** Calls {@link Lifecycle#onErasureStarted}. */
+    START_ERASURE,
+    /** Discards the effects of the input that has asked for the erasure, and arranges another attempt. */
+    POSTPONE_ERASURE,
     /** Then {@link Lifecycle#onStoreResult}. */
     ERASE_DATA,
     /** Ends the recovery of an entity whose erasure was interrupted, and removes it from the wake-up schedule. */

@@ -52,6 +52,7 @@ final class EventStorage implements EntityStorage {
     private @Nullable Consumer<EntityBehavior> undoApply;
 
     private @Nullable UnreadableData unreadableData;
+    private boolean isErasing;
 
     EventStorage(Client entity, TypeStorage type, SystemStore store, MemoryBudget budget) {
         this.entity = entity;
@@ -193,6 +194,7 @@ final class EventStorage implements EntityStorage {
      */
     @Override
     public void erase() {
+        isErasing = true;
         long endNr = EntityGenerations.generationEnd(lastSequenceNr);
         if (store.store().erasesSnapshots()) {
             reportWhenComplete(session().deleteTo(endNr));
@@ -243,6 +245,10 @@ final class EventStorage implements EntityStorage {
         }
         session = store.openJournal(TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId()));
         return session;
+    }
+
+    boolean isErasing() {
+        return isErasing;
     }
 
     boolean isRecovering() {

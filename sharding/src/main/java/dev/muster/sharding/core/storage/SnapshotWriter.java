@@ -12,6 +12,7 @@ import dev.muster.sharding.foundation.codec.SnapshotSchema;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -261,7 +262,23 @@ final class SnapshotWriter {
      */
     private void deleteEventsIfDue(long deletableTo) {
         long to = EntityGenerations.adjustDeletionLimit(deletableTo);
-        if (to > 0 && to - deletedUpTo >= keptEvents() / 10 && !isNeededByOtherRelease()) {
+        if (to <= 0 || to - deletedUpTo < keptEvents() / 10 || isNeededByOtherRelease()) {
+            return;
+        }
+        CompletableFuture<Optional<String>> check = storage.type()
+                .rollout()
+                .deletionHold()
+                .checkDeletion(storage.entity().entityId(), to);
+        if (check.isDone()) {
+            deleteEventsUnlessHeld(to, check.join());
+        } else {
+            storage.whenComplete(check, reason -> deleteEventsUnlessHeld(to, reason), never -> {});
+        }
+    }
+
+    /** Events that a consumer still needs are deleted after a later snapshot. */
+    private void deleteEventsUnlessHeld(long to, Optional<String> reasonToKeep) {
+        if (reasonToKeep.isEmpty() && to >= deletedUpTo && !storage.isErasing() && !isNeededByOtherRelease()) {
             deletedUpTo = to;
             storage.whenComplete(
                     storage.session().deleteTo(to),

@@ -66,6 +66,7 @@ public record TypeStorage(
         if (stored instanceof StoredEvent event) {
             Decoded decoded = protocol.decodeEvent(event.event());
             rollout.findNewerInEvent(protocol, decoded).ifPresent(newer -> {
+                // Consumers recognize these words, also in the reports of other nodes.
                 throw new UnserializableMessage("a newer release has stored a value in the component " + newer.name()
                         + " of " + newer.recordName() + ", which this release would skip; finish its rollout, deploy"
                         + " it again, or " + newer.dropRemedy());

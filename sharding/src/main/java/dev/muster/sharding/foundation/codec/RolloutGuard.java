@@ -26,9 +26,11 @@ public final class RolloutGuard {
     private static final State NO_ROLLOUT = new State(null, false);
 
     private final NarrowerReaders narrowerReaders = new NarrowerReaders();
+    private final DeletionHold deletionHold = new DeletionHold();
     private final CompletableFuture<Void> firstCall = new CompletableFuture<>();
     private volatile State state = NO_ROLLOUT;
     private volatile boolean hasOtherMembers;
+    private volatile boolean hasReplacedSchema;
     private volatile List<OtherRelease> otherReleases = List.of();
     private volatile ComponentHistory history = ComponentHistory.EMPTY;
 
@@ -68,6 +70,15 @@ public final class RolloutGuard {
 
     public CompletionStage<Void> whenFirstCalled() {
         return firstCall;
+    }
+
+    public DeletionHold deletionHold() {
+        return deletionHold;
+    }
+
+    /** Returns whether this node has ever had a {@link #readerSchema}. */
+    public boolean hasReplacedSchema() {
+        return hasReplacedSchema;
     }
 
     public NarrowerReaders narrowerReaders() {
@@ -336,5 +347,8 @@ public final class RolloutGuard {
      */
     public void update(@Nullable EntitySchema readerSchema, boolean isInProgress) {
         state = new State(readerSchema, isInProgress || readerSchema != null);
+        if (readerSchema != null) {
+            hasReplacedSchema = true;
+        }
     }
 }

@@ -48,7 +48,10 @@ public enum RequestObstacle {
     /** The store has failed a start or a write, and the request has had no effect. */
     STORE_FAILED(Fate.WAITS, Fate.REFUSED),
 
-    /** Some release cannot read the request or its result. The sender repeats an ask until its timeout. */
+    /**
+     * Some release cannot read the request or its result, or has stalled a consumer whose events the request would erase.
+     * The sender repeats an ask until its timeout.
+     */
     ROLLOUT(Fate.WAITS, Fate.REFUSED),
 
     /** The same, but no rollout is in progress that could change it. */

@@ -3,6 +3,7 @@ package dev.muster.sharding.testkit.simulation;
 import dev.muster.membership.store.InMemoryStore.Row;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.core.storage.StoredDeliveryState;
+import dev.muster.sharding.foundation.codec.DeletionHold;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -62,6 +63,10 @@ public final class SimulatedEventLog {
     /** Returns the name under which the events of an entity class are stored. */
     public String storedName(Class<?> type) {
         return node.typeNameOf(type);
+    }
+
+    public DeletionHold deletionHoldOf(Class<?> type) {
+        return node.typeContextOf(type).rollout().deletionHold();
     }
 
     public Object decodeEvent(Class<?> type, Object stored) {

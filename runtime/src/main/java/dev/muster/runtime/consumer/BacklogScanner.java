@@ -1,0 +1,42 @@
+package dev.muster.runtime.consumer;
+
+import dev.muster.membership.marker.GuardedBy;
+import dev.muster.persistence.EventOffset;
+import dev.muster.runtime.consumer.ConsumerShare.Position;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the {@link UnreadEvents} of a share. While the share stands still, it reads only new events. Thread safe. */
+final class BacklogScanner {
+    private final AttachedConsumer<?> consumer;
+    private final int share;
+
+    @GuardedBy("this")
+    private @Nullable Scan last;
+
+    private record Scan(String offset, List<ShareLayout> layouts, UnreadEvents unread) {}
+
+    BacklogScanner(AttachedConsumer<?> consumer, int share) {
+        this.consumer = consumer;
+        this.share = share;
+    }
+
+    CompletableFuture<UnreadEvents> scan(Position position) {
+        return CompletableFuture.supplyAsync(() -> scanNow(position.offset(), position.layouts()), consumer.executor());
+    }
+
+    private synchronized UnreadEvents scanNow(String offset, List<ShareLayout> layouts) {
+        EventOffset stored = new EventOffset(offset);
+        ShareLayout layout = ShareLayout.fromStoredOffset(stored);
+        UnreadEvents known =
+                last != null && last.offset().equals(offset) && last.layouts().equals(layouts)
+                        ? last.unread()
+                        : UnreadEvents.after(layout == null ? stored : layout.toLogOffset(stored));
+        UnreadEvents unread = known.scan(
+                after -> consumer.host().readEvents(consumer.typeName(), after),
+                id -> layouts.stream().anyMatch(possible -> possible.shareOf(id) == share));
+        last = new Scan(offset, layouts, unread);
+        return unread;
+    }
+}

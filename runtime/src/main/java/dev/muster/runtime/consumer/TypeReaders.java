@@ -1,0 +1,75 @@
+package dev.muster.runtime.consumer;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.muster.runtime.consumer.ShareInspector.Finding;
+import dev.muster.sharding.foundation.codec.DeletionHold;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Checks a deletion of events against all consumers of an entity type (ADR 95). Thread safe. */
+final class TypeReaders implements DeletionHold.Readers {
+    /** An entity that is being erased serves nothing else meanwhile. */
+    private static final Duration TIME_LIMIT = Duration.ofSeconds(4);
+
+    private final ConsumerHost host;
+    private final List<AttachedConsumer<?>> consumers;
+    private final Map<ShareId, ShareInspector> inspectors = new ConcurrentHashMap<>();
+
+    TypeReaders(ConsumerHost host, List<AttachedConsumer<?>> consumers) {
+        this.host = host;
+        this.consumers = List.copyOf(consumers);
+    }
+
+    @Override
+    public Instant instant() {
+        return host.platform().now();
+    }
+
+    @Override
+    public CompletableFuture<Optional<String>> findReasonToKeep(String entityId, long toSequenceNr) {
+        CompletableFuture<Optional<String>> reason = completedFuture(Optional.empty());
+        if (host.mayHaveHeldShares()) {
+            for (AttachedConsumer<?> consumer : consumers) {
+                reason = reason.thenCombine(
+                        check(consumer, consumer.typeName() + "|" + entityId, toSequenceNr),
+                        (first, second) -> first.or(() -> second));
+            }
+        }
+        return reason;
+    }
+
+    private CompletableFuture<Optional<String>> check(AttachedConsumer<?> consumer, String persistenceId, long toNr) {
+        String subject = "the consumer [" + consumer.name() + "] ";
+        CompletableFuture<Optional<String>> reason = inspect(consumer, ShareLayout.STRIPES.shareOf(persistenceId))
+                .thenCompose(finding -> finding.isStriped() || finding.needs(persistenceId, toNr)
+                        ? completedFuture(finding)
+                        : inspect(consumer, ShareLayout.RANGES.shareOf(persistenceId)))
+                .thenApply(finding -> finding.needs(persistenceId, toNr)
+                        ? Optional.of(subject + "was stalled by a release before it could read the events, and "
+                                + describe(finding.report()))
+                        : Optional.empty());
+        return host.platform()
+                .orTimeout(reason, TIME_LIMIT)
+                .exceptionally(failure -> Optional.of(
+                        subject + "could not be checked for unread events: " + ConsumerFailures.describe(failure)));
+    }
+
+    /** Omits the share's failure, which names other entities, because the text also reaches callers. */
+    private static String describe(ConsumerShare.StatusReport report) {
+        return report.isPaused()
+                ? "is paused"
+                : report.failure().isPresent() ? "is still stalled; see muster ctl consumers" : "is catching up";
+    }
+
+    private CompletableFuture<Finding> inspect(AttachedConsumer<?> consumer, int share) {
+        return inspectors
+                .computeIfAbsent(new ShareId(consumer.key(), share), id -> new ShareInspector(consumer, id))
+                .inspect();
+    }
+}
