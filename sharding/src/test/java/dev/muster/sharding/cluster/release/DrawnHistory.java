@@ -16,6 +16,7 @@ import dev.muster.sharding.cluster.release.DrawnValue.Leaf;
 import dev.muster.sharding.cluster.release.DrawnValue.Parts;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.storage.StoredEvent;
+import dev.muster.sharding.foundation.codec.DeletionHold;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.DataRisk;
@@ -24,6 +25,7 @@ import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -47,14 +49,17 @@ import org.apache.pekko.persistence.SelectedSnapshot;
  * Plays rollouts, canaries and rollbacks of a {@link DrawnLineage} on one store. Each acknowledged value must reach
  * recovery, a view and a consumer unchanged. A release or a write may be refused instead, and a consumer may wait until
  * the newest release serves. Handlers also replace records, and no reader may find a value that the last write of its
- * record did not have.
+ * record did not have. Neither retention nor an erasure may delete an event that the consumer has had to wait for.
  */
 final class DrawnHistory implements AutoCloseable {
     private static final Config CONFIG = ConfigFactory.defaultReference();
+    private static final List<String> JOURNALS = List.of("Store|b", "Store|i");
+    private static final Duration BEYOND_EVERY_TIMEOUT = RolloutTracker.ROLLBACK_GRACE_PERIOD.multipliedBy(2);
 
     private final RandomGenerator random;
     private final RandomGenerator consumerLag;
     private final RandomGenerator replacements;
+    private final RandomGenerator deletions;
     private final Storage storage;
     private final List<Release> releases = new ArrayList<>();
     private final MemoryContractStore contracts = new MemoryContractStore();
@@ -72,6 +77,10 @@ final class DrawnHistory implements AutoCloseable {
     private final Map<String, Long> consumerOffsets = new HashMap<>();
     private final Set<String> givenUp = new HashSet<>();
     private final List<Object> firstVersionValues = new ArrayList<>();
+    /** The entries that were unread while the consumer was waiting or catching up, until it gets them. */
+    private final Set<String> delayedEntries = new TreeSet<>();
+
+    private boolean isConsumerHeld;
     private Release settled;
     private Release running;
     private Release other;
@@ -83,6 +92,7 @@ final class DrawnHistory implements AutoCloseable {
         this.random = new SplittableRandom(seed);
         this.consumerLag = new SplittableRandom(~seed);
         this.replacements = new SplittableRandom(seed).split();
+        this.deletions = new SplittableRandom(~seed).split();
         this.storage = storage;
         this.counts = counts;
         lineage.forEach(compiled -> releases.add(new Release(releases.size(), compiled)));
@@ -187,8 +197,45 @@ final class DrawnHistory implements AutoCloseable {
                 replace(key);
             }
         }
+        if (other != null && deletions.nextInt(4) == 0) {
+            count("long rollout");
+            trace.append("\n    hours pass");
+            consume();
+            cluster.scheduler().advance(BEYOND_EVERY_TIMEOUT);
+        }
+        if (storage != Storage.WORKFLOW && deletions.nextInt(isConsumerHeld ? 2 : 12) == 0) {
+            erase(deletions.nextBoolean() ? "b" : "i");
+        }
         if (consumerLag.nextBoolean()) { // Otherwise it may get these events on another release.
             consume();
+        }
+    }
+
+    private void erase(String id) {
+        trace.append("\n    erase ").append(id);
+        if (ask(id, running.compiled.newRequest("Erase")).isPresent()) {
+            count("erasure");
+            acknowledged.keySet().removeIf(key -> idOf(key).equals(id));
+        } else {
+            require(isConsumerHeld, "an erasure waits although no release has stalled the consumer");
+        }
+    }
+
+    private List<PersistentRepr> readUnconsumed(String id) {
+        List<PersistentRepr> entries = new ArrayList<>();
+        store.replay(id, consumerOffsets.getOrDefault(id, 0L) + 1, Long.MAX_VALUE, entries::add);
+        return entries;
+    }
+
+    private void requireDelayedEntriesStored() {
+        if (isConsumerHeld) {
+            List<String> stored = JOURNALS.stream()
+                    .flatMap(id -> readUnconsumed(id).stream().map(entry -> id + "#" + entry.sequenceNr()))
+                    .toList();
+            require(
+                    stored.containsAll(delayedEntries),
+                    "the consumer waits for " + delayedEntries + ", but only " + stored + " are left");
+            delayedEntries.addAll(stored);
         }
     }
 
@@ -291,10 +338,9 @@ final class DrawnHistory implements AutoCloseable {
 
     /** Passes each new event once, and returns false if the consumer has to wait. */
     private boolean consume() {
-        for (String id : List.of("Store|b", "Store|i")) {
-            List<PersistentRepr> entries = new ArrayList<>();
-            store.replay(id, consumerOffsets.getOrDefault(id, 0L) + 1, Long.MAX_VALUE, entries::add);
-            for (PersistentRepr entry : entries) {
+        requireDelayedEntriesStored();
+        for (String id : JOURNALS) {
+            for (PersistentRepr entry : readUnconsumed(id)) {
                 if (entry.payload() instanceof StoredEvent stored) {
                     Object event;
                     try {
@@ -302,6 +348,8 @@ final class DrawnHistory implements AutoCloseable {
                     } catch (UnserializableMessage waits) {
                         trace.append("\n    the consumer waits: ").append(waits.getMessage());
                         count("waiting consumer");
+                        isConsumerHeld = true;
+                        requireDelayedEntriesStored();
                         return false;
                     }
                     String key = (String) DrawnValue.componentOf(event, 0);
@@ -312,8 +360,10 @@ final class DrawnHistory implements AutoCloseable {
                             key + " in the consumer");
                 }
                 consumerOffsets.put(id, entry.sequenceNr());
+                delayedEntries.remove(id + "#" + entry.sequenceNr());
             }
         }
+        isConsumerHeld = false;
         return true;
     }
 
@@ -388,6 +438,7 @@ final class DrawnHistory implements AutoCloseable {
         if (!reply.isDone()) {
             cluster.scheduler().advance(Duration.ofSeconds(1));
         }
+        requireDelayedEntriesStored();
         return reply.handle((value, failure) -> {
                     trace.append(failure == null ? "" : " (" + failure.getMessage() + ")");
                     return failure == null ? Optional.of(Objects.requireNonNullElse(value, "")) : Optional.empty();
@@ -412,6 +463,26 @@ final class DrawnHistory implements AutoCloseable {
     @Override
     public void close() {
         cluster.close();
+    }
+
+    /** Stands in for the shares, which belong to another module. */
+    private final class HeldConsumer implements DeletionHold.Readers {
+        @Override
+        public Instant instant() {
+            return cluster.scheduler().now();
+        }
+
+        @Override
+        public CompletableFuture<Optional<String>> findReasonToKeep(String entityId, long toSequenceNr) {
+            boolean isNeeded = isConsumerHeld
+                    && readUnconsumed("Store|" + entityId).stream()
+                            .anyMatch(entry -> entry.sequenceNr() <= toSequenceNr);
+            if (isNeeded) {
+                count(toSequenceNr == Long.MAX_VALUE ? "waiting erasure" : "waiting retention");
+            }
+            return CompletableFuture.supplyAsync(
+                    () -> isNeeded ? Optional.of("the consumer is held") : Optional.empty(), cluster::submit);
+        }
     }
 
     private final class ViewSource implements CommittedStates.Source {
@@ -457,6 +528,7 @@ final class DrawnHistory implements AutoCloseable {
         @Override
         public void onNodeStarted(SimulatedNode node) {
             context = node.typeContextOf(compiled.type().type());
+            context.rollout().deletionHold().setReaders(new HeldConsumer());
             List<TypeProtocol> protocols = List.of(context.protocol());
             manager = new ReleaseManager(
                     "" + index, () -> protocols, name -> context.rollout(), contracts, Runnable::run);

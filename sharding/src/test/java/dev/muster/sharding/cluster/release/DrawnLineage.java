@@ -45,6 +45,7 @@ public final class DrawnLineage {
             public class SELF {
                 TYPES
                 public record Get() implements Request<Store, Map<String, ROOT>> {}
+                public record Erase() implements Request<Store, Void> {}
                 public record Quote(MIRROR mirror) implements Request<Store, Void> {}
                 public record Add(String key, ROOT value) implements Request<Store, Void> {}
                 VERSION public record State(Map<String, ROOT> allCOUNT_TYPE) {
@@ -68,6 +69,7 @@ public final class DrawnLineage {
     private static final String HANDLERS = """
             on(Get.class, get -> reply(state().all()));
             on(Quote.class, quote -> done());
+            on(Erase.class, erase -> forget().thenDone());
             //V2 upcastState(OldState.class, SELF::convert);
             """;
     private static final String EVENT_SOURCED = """

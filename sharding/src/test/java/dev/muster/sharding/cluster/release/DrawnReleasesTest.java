@@ -58,6 +58,10 @@ class DrawnReleasesTest {
                         "refused write",
                         "replaced record",
                         "refused replacement",
+                        "long rollout",
+                        "erasure",
+                        "waiting erasure",
+                        "waiting retention",
                         "waiting consumer");
         assertThat(counts.get("rollout")).isGreaterThan(counts.get("refused release"));
     }
