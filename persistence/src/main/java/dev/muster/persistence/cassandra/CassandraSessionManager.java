@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
@@ -21,14 +22,22 @@ import org.slf4j.Logger;
  * if that failed, checks the quorum, and tries a new session during a long outage. The driver uses its contact points
  * only once, so an old session never finds servers that have all moved to new addresses. The old session stays in use
  * until a new one has read the same store's identity at quorum.
+ *
+ * <p>A session is also replaced at its maximum age, and when it has lost its permissions, because an authentication
+ * provider may have moved on to another role.
  */
 final class CassandraSessionManager {
     private static final Logger LOG = OneLineLogger.of(CassandraSessionManager.class);
 
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
 
-    /** How long an outage must last before a new session is tried, and the delay between such attempts. */
+    /** How long an outage must last before a new session is tried. */
     private static final Duration RECONNECT_BACKOFF = Duration.ofSeconds(10);
+
+    private static final Duration MAX_AGE = Duration.ofMinutes(30);
+
+    /** How long a replaced session that still works may finish its paged reads, and the delay after a failed renewal. */
+    private static final Duration RENEWAL_GRACE_PERIOD = Duration.ofMinutes(5);
 
     private final NodeThreads threads;
     private final CassandraSettings settings;
@@ -49,7 +58,14 @@ final class CassandraSessionManager {
     /** Why the last attempt to open a session failed, until one succeeds or the old session works again. */
     private volatile @Nullable String openingFault;
 
-    private volatile long lastReconnectNanos = System.nanoTime();
+    private volatile long renewAtNanos = System.nanoTime() + MAX_AGE.toNanos();
+
+    /** Whether a new session has been tried during the current outage. */
+    private volatile boolean isOutageConfirmed;
+
+    /** Completing it closes the session that the last renewal has replaced. */
+    @GuardedBy("this")
+    private CompletableFuture<Boolean> retirement = completedFuture(true);
 
     CassandraSessionManager(
             CassandraSettings settings,
@@ -94,7 +110,7 @@ final class CassandraSessionManager {
             return Optional.ofNullable(opening);
         }
         return session.join().isAnyServerUp()
-                ? quorum.describeCurrentOutage()
+                ? quorum.describeCurrentOutage().filter(outage -> isOutageConfirmed || !quorum.isRefused())
                 : Optional.of(
                         "No Cassandra server responds at " + DriverSettings.contactPoints(settings.driver()) + ".");
     }
@@ -104,6 +120,7 @@ final class CassandraSessionManager {
         synchronized (this) {
             isClosed = true;
             last = current;
+            retirement.complete(true);
         }
         if (last != null) {
             CompletableFuture<?> unused = last.thenCompose(OpenSession::forceCloseIgnoringFailure);
@@ -131,7 +148,8 @@ final class CassandraSessionManager {
     }
 
     private void scheduleHealthCheck() {
-        CompletableFuture<?> unused = threads.completeOnTimeout(new CompletableFuture<>(), true, CHECK_INTERVAL)
+        Duration delay = describeCurrentFault().isPresent() ? Backoff.MAX_STORE_DELAY : CHECK_INTERVAL;
+        CompletableFuture<?> unused = threads.completeOnTimeout(new CompletableFuture<>(), true, delay)
                 .thenCompose(due -> isClosed() ? completedFuture(true) : runPeriodicHealthCheck())
                 .whenComplete((checked, failure) -> {
                     if (!isClosed()) {
@@ -151,22 +169,40 @@ final class CassandraSessionManager {
     private CompletableFuture<Boolean> reconnectIfOutagePersists(OpenSession session, Duration outage) {
         if (quorum.describeCurrentOutage().isEmpty()) {
             openingFault = null;
+            isOutageConfirmed = false;
+            return renewIfOld(session, System.nanoTime());
         }
-        if (outage.compareTo(RECONNECT_BACKOFF) < 0
-                || System.nanoTime() - lastReconnectNanos < RECONNECT_BACKOFF.toNanos()) {
+        boolean needsConfirmation = quorum.isRefused() && !isOutageConfirmed;
+        if (outage.compareTo(RECONNECT_BACKOFF) < 0 && !needsConfirmation) {
             return completedFuture(true);
         }
         return reconnectOrFail(session).whenComplete((replaced, failure) -> {
-            lastReconnectNanos = System.nanoTime();
+            isOutageConfirmed = quorum.describeCurrentOutage().isPresent();
             recordOpenResult(failure);
         });
+    }
+
+    /** A failure is no fault, because the old session still works. */
+    CompletableFuture<Boolean> renewIfOld(OpenSession oldSession, long nowNanos) {
+        if (nowNanos - renewAtNanos < 0) {
+            return completedFuture(true);
+        }
+        renewAtNanos = nowNanos + RENEWAL_GRACE_PERIOD.toNanos();
+        return openSuccessor(oldSession)
+                .thenApply(newSession -> replace(oldSession, newSession, RENEWAL_GRACE_PERIOD))
+                .exceptionally(failure -> {
+                    LOG.warn(
+                            "Failed to renew the Cassandra session, so the old one stays in use: {}",
+                            PluginFutures.unwrap(failure).getMessage());
+                    return false;
+                });
     }
 
     /**
      * Opens a replacement session. It never creates tables, because they would be empty while the active entities still
      * have state.
      */
-    private CompletableFuture<Boolean> reconnectOrFail(OpenSession oldSession) {
+    private CompletableFuture<OpenSession> openSuccessor(OpenSession oldSession) {
         CassandraSettings existing = new CassandraSettings(
                 settings.keyspace(),
                 CassandraSettings.Schema.REQUIRED,
@@ -185,26 +221,42 @@ final class CassandraSessionManager {
                         + oldSession.storeIdentity().identity()
                         + "). Correct the addresses, or restart all nodes to use it."));
             }
-            // Check the old session once more. If the outage has ended by itself, replacing that session would abort
-            // its requests needlessly.
-            return quorum.checkAndGetOutageDuration(oldSession).thenCompose(outage -> {
-                OpenSession unneeded =
-                        quorum.describeCurrentOutage().isPresent() && tryReplaceCurrentSession(newSession)
-                                ? oldSession
-                                : newSession;
-                CompletableFuture<?> unused = unneeded.forceCloseIgnoringFailure();
-                return completedFuture(true);
-            });
+            return completedFuture(newSession);
         });
     }
 
-    private synchronized boolean tryReplaceCurrentSession(OpenSession newSession) {
+    private CompletableFuture<Boolean> reconnectOrFail(OpenSession oldSession) {
+        // If the outage has ended by itself, replacing the old session would abort its requests needlessly.
+        return openSuccessor(oldSession)
+                .thenCompose(newSession -> reachesQuorum(oldSession)
+                        .thenCompose(hasRecovered -> hasRecovered ? completedFuture(false) : reachesQuorum(newSession))
+                        .thenApply(isCure -> {
+                            if (!isCure) {
+                                CompletableFuture<?> unused = newSession.forceCloseIgnoringFailure();
+                                return false;
+                            }
+                            LOG.info(
+                                    "Reconnected to Cassandra through {}",
+                                    DriverSettings.contactPoints(settings.driver()));
+                            return replace(oldSession, newSession, Duration.ZERO);
+                        }));
+    }
+
+    private CompletableFuture<Boolean> reachesQuorum(OpenSession session) {
+        return quorum.checkAndGetOutageDuration(session)
+                .thenApply(outage -> quorum.describeCurrentOutage().isEmpty());
+    }
+
+    private synchronized boolean replace(OpenSession oldSession, OpenSession newSession, Duration gracePeriod) {
         if (isClosed) {
+            CompletableFuture<?> unused = newSession.forceCloseIgnoringFailure();
             return false;
         }
         current = completedFuture(newSession);
-        quorum.onQuorumAvailable();
-        LOG.info("Reconnected to Cassandra through {}", DriverSettings.contactPoints(settings.driver()));
+        renewAtNanos = System.nanoTime() + MAX_AGE.toNanos();
+        retirement.complete(true);
+        retirement = threads.completeOnTimeout(new CompletableFuture<>(), true, gracePeriod);
+        CompletableFuture<?> unused = retirement.thenCompose(due -> oldSession.forceCloseIgnoringFailure());
         return true;
     }
 

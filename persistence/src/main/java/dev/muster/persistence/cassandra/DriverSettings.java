@@ -8,6 +8,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.address.HostName;
+import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +49,7 @@ public final class DriverSettings {
             Map.entry("advanced.netty.io-group.shutdown.quiet-period", "0"),
             Map.entry("advanced.netty.admin-group.shutdown.quiet-period", "0"),
             Map.entry("advanced.reconnection-policy.base-delay", "200ms"),
-            Map.entry("advanced.reconnection-policy.max-delay", "5s"),
+            Map.entry("advanced.reconnection-policy.max-delay", Backoff.MAX_STORE_DELAY.toMillis() + "ms"),
             Map.entry("advanced.resolve-contact-points", "false"),
             // The native clock library is excluded from the dependencies, and the driver logs a stack trace when it
             // looks for it.

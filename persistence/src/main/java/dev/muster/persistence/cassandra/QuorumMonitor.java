@@ -34,7 +34,7 @@ final class QuorumMonitor {
             "UPDATE ${keyspace}.state SET revision = 0 WHERE persistence_id = ? IF owner_epoch = -1",
             "UPDATE ${keyspace}.event SET highest = 0 WHERE persistence_id = ? AND partition_nr = 0 IF owner_epoch = -1");
 
-    private record Outage(long startNanos, String description) {}
+    private record Outage(long startNanos, String description, boolean isRefusal) {}
 
     private final String keyspace;
     private final ConsistencyLevel consistency;
@@ -123,6 +123,12 @@ final class QuorumMonitor {
                 .thenApply(rows -> true);
     }
 
+    /** Returns whether the current outage is a lack of permissions, which a new login may end. */
+    boolean isRefused() {
+        Outage current = outage;
+        return current != null && current.isRefusal();
+    }
+
     /** Ends the current outage, if there is one. */
     void onQuorumAvailable() {
         if (outage != null) {
@@ -135,7 +141,8 @@ final class QuorumMonitor {
         Outage previous = outage;
         Outage current = new Outage(
                 previous == null ? System.nanoTime() : previous.startNanos(),
-                CassandraFailures.noQuorumMessage(keyspace, cause));
+                CassandraFailures.noQuorumMessage(keyspace, cause),
+                cause instanceof UnauthorizedException);
         outage = current;
         if (previous == null) {
             LOG.warn("{}", current.description());

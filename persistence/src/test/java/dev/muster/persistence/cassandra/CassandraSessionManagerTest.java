@@ -14,6 +14,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.cassandra.CassandraProxy;
+import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.StoreFault;
 import dev.muster.persistence.StoreHealth;
 import java.io.IOException;
@@ -138,6 +139,28 @@ class CassandraSessionManagerTest {
             logger.setLevel(null);
             logger.detachAppender(appender);
         }
+    }
+
+    @Test
+    void an_old_session_is_replaced_and_can_finish_its_reads() {
+        CassandraSettings settings = CassandraSettings.from(system.settings().config());
+        NodeThreads threads = NodeThreads.of(system);
+        CassandraSessionManager sessions = new CassandraSessionManager(
+                settings,
+                system.dispatcher(),
+                threads,
+                new QuorumMonitor(settings),
+                new RestoreDetector(KEYSPACE, threads));
+        system.registerOnTermination(sessions::close);
+        OpenSession old = sessions.getOrOpen().join();
+
+        sessions.renewIfOld(old, System.nanoTime() + Duration.ofHours(1).toNanos())
+                .join();
+
+        assertThat(sessions.getOrOpen().join()).isNotSameAs(old);
+        assertThat(old.prepare(QUERY)).succeedsWithin(PATIENCE);
+        sessions.close();
+        await().atMost(PATIENCE).until(old.session()::isClosed);
     }
 
     private void moveServer() throws IOException {

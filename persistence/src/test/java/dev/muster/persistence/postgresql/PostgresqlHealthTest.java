@@ -7,6 +7,7 @@ import static dev.muster.persistence.postgresql.StoreClient.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.persistence.EventOffset;
+import dev.muster.persistence.postgresql.connection.TestConnections;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.postgresql.PostgresqlServer;
 import java.sql.Connection;
@@ -207,6 +208,61 @@ class PostgresqlHealthTest {
             assertThat(binary.recoverState("S|1")).isEqualTo("s");
             assertThat(get(binary.read("A", EventOffset.START, 2))).hasSize(2);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 10})
+    @Tag("slow")
+    void a_rotated_role_fails_no_write(int connections) {
+        String lease = user + "_lease";
+        sql(url, "CREATE ROLE " + lease + " LOGIN PASSWORD 'secret' IN ROLE " + user);
+        try (PlainPool pool = new PlainPool(url.replaceFirst("\\?.*", "?user=" + lease + "&password=secret"));
+                StoreClient rotating = new StoreClient(pool, "connections = " + connections)) {
+            EntityJournal owned = rotating.own("A|1");
+
+            pool.setUser(user);
+            sql(url, "DROP ROLE " + lease);
+
+            for (int nr = 2; nr <= 20; nr++) {
+                get(rotating.append(owned, nr, "b"));
+                assertThat(rotating.fault()).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void old_connections_are_replaced_but_only_once_the_role_can_log_in() {
+        eventually().until(() -> countSessions("true") >= 2);
+        sql(url, "ALTER ROLE " + user + " NOLOGIN; CREATE TABLE earlier AS SELECT pid FROM pg_stat_activity");
+
+        TestConnections.reachMaximumAge(node.store.database());
+        eventually().until(() -> TestPostgresql.server().log().contains(user + "\" is not permitted to log in"));
+        get(node.append(journal, 2, "b"));
+        TestConnections.reachMaximumAge(node.store.database()); // One may have been opening before.
+        sql(url, "ALTER ROLE " + user + " LOGIN");
+
+        eventually().until(() -> countSessions("pid IN (TABLE earlier)") == 0);
+        get(node.append(journal, 3, "c"));
+    }
+
+    @Test
+    @Tag("slow")
+    void a_connection_survives_a_check_that_times_out_on_a_lock() throws SQLException {
+        eventually().during(Duration.ofSeconds(1)).until(() -> countSessions("state = 'idle'") >= 2);
+        sql(url, "ALTER ROLE " + user + " CONNECTION LIMIT 0");
+
+        try (Connection foreign = StoreClient.begin(url, "LOCK muster.writer")) {
+            TestConnections.discardOne(node.store.database());
+            failureOf(node.append(journal, 2, "b"));
+            foreign.rollback();
+        }
+
+        eventually().ignoreExceptions().untilAsserted(() -> node.own("A|2"));
+    }
+
+    private long countSessions(String condition) {
+        return sql(url, "SELECT count(*) FROM pg_stat_activity WHERE usename = '" + user + "' AND " + condition);
     }
 
     /** The error's class is one that no data causes. */

@@ -356,7 +356,7 @@ public final class Database implements AutoCloseable {
         workers.forEach(
                 worker -> worker.abortIfStuck(nowNanos, settings.timeout().plusSeconds(1)));
         controlWorker.abortIfStuck(nowNanos, MAX_CONTROL_WAIT);
-        connections.tick();
+        connections.tick(nowNanos);
         onFaultChanged();
     }
 

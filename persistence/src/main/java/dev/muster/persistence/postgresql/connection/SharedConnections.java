@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -38,9 +39,18 @@ import org.slf4j.Logger;
  *
  * <p>A full server may not give back a connection that the node has closed. Two therefore stay open while the node is
  * idle, and when one fails, the others are checked instead of replaced.
+ *
+ * <p>A connection is renewed at {@link #MAX_AGE}, and all are after an error that their login may have caused. They are
+ * renewed one by one, and the successor is opened first if there is room, so a node that can no longer log in keeps
+ * working.
  */
 final class SharedConnections {
     private static final Logger LOG = OneLineLogger.of(SharedConnections.class);
+    static final Duration MAX_AGE = Duration.ofMinutes(30);
+
+    /** How long the result of a renewal applies to further errors. */
+    private static final Duration CONFIRMATION_LIFETIME = Duration.ofSeconds(10);
+
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
     private static final Duration CONNECT_INTERVAL = Duration.ofSeconds(1);
     private static final Duration WAIT_INTERVAL = Duration.ofMillis(250);
@@ -66,6 +76,12 @@ final class SharedConnections {
 
         private boolean needsCheck;
 
+        /** Whether a lock has kept the last check from finishing. */
+        private boolean isCheckBlocked;
+
+        private Renewal renewal = Renewal.NONE;
+        private long openedNanos;
+
         /** When the slot was last returned, or when its maintainer started. */
         private long sinceNanos;
 
@@ -82,6 +98,16 @@ final class SharedConnections {
             return isOpen() && borrowedFor == null;
         }
 
+        private boolean needsRenewal() {
+            return renewal != Renewal.NONE && isOpen();
+        }
+
+        @SuppressWarnings("ReferenceEquality") // A pool's proxy need not implement equals.
+        private boolean holds(Session other) {
+            Session own = session;
+            return own != null && own.connection() == other.connection();
+        }
+
         private boolean isOccupied() {
             return session != null || maintainer != null;
         }
@@ -93,6 +119,15 @@ final class SharedConnections {
         private boolean isOlderThan(Duration age) {
             return System.nanoTime() - sinceNanos >= age.toNanos();
         }
+    }
+
+    /** Why a connection is to be replaced. */
+    private enum Renewal {
+        NONE,
+        /** It is closed normally, which lets a pool apply its own lifetime. */
+        AGED,
+        /** It is aborted, so that a pool does not hand it out again. */
+        SUSPECT
     }
 
     private record Waiter(Use use, CompletableFuture<Slot> grant) {}
@@ -111,6 +146,17 @@ final class SharedConnections {
 
     @GuardedBy("this")
     private long refusedNanos = System.nanoTime() - CONNECT_INTERVAL.toNanos();
+
+    @GuardedBy("this")
+    private long suspectedNanos = System.nanoTime() - CONFIRMATION_LIFETIME.toNanos();
+
+    /** Whether a connection has been opened that can take the place of one that is to be renewed. */
+    @GuardedBy("this")
+    private boolean hasSuccessor;
+
+    /** Whether the last refusal may be for lack of room in the server or the pool. */
+    @GuardedBy("this")
+    private boolean isRefusalTransient;
 
     /** A command that only reads or changes the cluster record needs no second connection. */
     @GuardedBy("this")
@@ -190,10 +236,33 @@ final class SharedConnections {
         }
     }
 
+    /**
+     * Returns whether a rejected statement should be repeated, because its connection is about to be renewed. The error
+     * counts if it occurs on a new connection, or if none can be opened in time.
+     */
+    synchronized boolean awaitsConfirmation(Session session, SQLException error) {
+        if (isClosed || SqlErrors.categoryOf(error) != SqlErrors.Category.SERVER) {
+            return false;
+        }
+        long nowNanos = System.nanoTime();
+        if (nowNanos - suspectedNanos >= CONFIRMATION_LIFETIME.toNanos()) {
+            suspectedNanos = nowNanos;
+            hasSuccessor = false;
+            slots.forEach(slot -> slot.renewal = Renewal.SUSPECT);
+        }
+        return refusedNanos - suspectedNanos < 0
+                && nowNanos - suspectedNanos
+                        < Math.min(settings.timeout().toNanos(), CONFIRMATION_LIFETIME.toNanos()) / 2
+                && count(slot -> slot.renewal == Renewal.SUSPECT && slot.holds(session)) > 0;
+    }
+
     /** Closes or checks idle connections, and repeats attempts to connect. Must be called regularly. */
-    synchronized void tick() {
+    synchronized void tick(long nowNanos) {
         for (int i = slots.size() - 1; i >= 0; i--) {
             Slot slot = slots.get(i);
+            if (slot.isOpen() && slot.renewal == Renewal.NONE && nowNanos - slot.openedNanos >= MAX_AGE.toNanos()) {
+                slot.renewal = Renewal.AGED;
+            }
             if (slot.isIdle() && slot.isOlderThan(MAX_IDLE)) {
                 if (count(Slot::isOpen) > MIN_KEPT) {
                     maintain(slot, () -> close(slot));
@@ -255,7 +324,10 @@ final class SharedConnections {
             return;
         }
         for (Slot slot : slots) {
-            if (slot.needsCheck && slot.isIdle()) {
+            if (slot.needsRenewal() && slot.isIdle() && mayRetire(slot)) {
+                hasSuccessor = false;
+                maintain(slot, slot.renewal == Renewal.SUSPECT ? () -> abort(slot) : () -> close(slot));
+            } else if (slot.needsCheck && slot.isIdle()) {
                 maintain(slot, () -> check(slot));
             }
         }
@@ -273,6 +345,18 @@ final class SharedConnections {
                 maintain(slot, () -> connect(slot));
             }
         }
+    }
+
+    /** Without room for a successor, an old connection has to go first. */
+    @GuardedBy("this")
+    private boolean mayRetire(Slot slot) {
+        int open = count(Slot::isOpen);
+        if (hasSuccessor || open == slots.size()) {
+            return open > 1;
+        }
+        boolean isFull = (refusal != null && isRefusalTransient)
+                || describeHangingAttempt().isPresent();
+        return isFull && slot.renewal == Renewal.SUSPECT && open > MIN_KEPT;
     }
 
     private boolean mayBorrow(Use use) {
@@ -302,7 +386,8 @@ final class SharedConnections {
     private boolean shouldConnect() {
         // Connections that are being opened or checked count too, because the node keeps all that turn out to work.
         int occupied = count(Slot::isOccupied);
-        if (occupied >= MAX_WITHOUT_VIEWS && !hasServedViews) {
+        boolean needsSuccessor = !hasSuccessor && count(Slot::needsRenewal) > 0 && occupied == count(Slot::isOpen);
+        if (occupied >= MAX_WITHOUT_VIEWS && !hasServedViews && !needsSuccessor) {
             return false;
         }
         int connecting = count(Slot::isConnecting);
@@ -316,7 +401,9 @@ final class SharedConnections {
         }
         int views = countWorkers(Use.VIEWS);
         int needed = Math.max(1 + countWorkers(Use.ENTITIES) + views, views > 1 ? 1 + 2 * views : 0);
-        return count(Slot::isOpen) + connecting < needed || (hasServedEntities && occupied < MIN_KEPT);
+        return needsSuccessor
+                || count(Slot::isOpen) + connecting < needed
+                || (hasServedEntities && occupied < MIN_KEPT);
     }
 
     /** Runs a step that may block on a thread of its own, which has the slot to itself. */
@@ -353,6 +440,10 @@ final class SharedConnections {
 
     private synchronized void onConnected(Slot slot, Session session) {
         slot.session = session;
+        slot.openedNanos = System.nanoTime();
+        slot.renewal = Renewal.NONE;
+        slot.isCheckBlocked = false;
+        hasSuccessor = count(Slot::needsRenewal) > 0;
         if (refusal != null) {
             refusal = null;
             LOG.info("{} accepts further connections again", settings.describe());
@@ -374,6 +465,7 @@ final class SharedConnections {
                     reason);
         }
         refusal = refusal != null || open > 0 ? reason : null;
+        isRefusalTransient = SqlErrors.isTransient(failure);
         refusedNanos = System.nanoTime();
     }
 
@@ -381,9 +473,23 @@ final class SharedConnections {
     private void check(Slot slot) {
         try {
             database.checkAgain(Objects.requireNonNull(slot.session));
-        } catch (SQLException | RuntimeException | Error unusable) {
+            onChecked(slot, false);
+        } catch (SQLException failed) {
+            if (SqlErrors.categoryOf(failed) == SqlErrors.Category.CONTENTION && SqlErrors.wasRolledBack(failed)) {
+                LockSupport.parkNanos(WAIT_INTERVAL.toNanos());
+                onChecked(slot, true);
+            } else {
+                abort(slot);
+            }
+        } catch (RuntimeException | Error unusable) {
             abort(slot);
         }
+    }
+
+    /** A blocked check proves nothing, so the connection is neither closed nor used until another check has ended. */
+    private synchronized void onChecked(Slot slot, boolean isBlocked) {
+        slot.isCheckBlocked = isBlocked;
+        slot.needsCheck |= isBlocked;
     }
 
     private static void close(Slot slot) {
@@ -410,7 +516,7 @@ final class SharedConnections {
     }
 
     private boolean hasConnection() {
-        return count(slot -> slot.session != null) > 0;
+        return count(slot -> slot.session != null && !slot.isCheckBlocked) > 0;
     }
 
     /** Counts the workers that have a connection or wait for one. */

@@ -188,7 +188,12 @@ final class Worker {
                     return null;
                 }
                 sent = batch.stream().filter(Request::tryStartAttempt).toList();
-                return sent.isEmpty() ? null : send(open, operation, sent, deferred);
+                Rollback rollback = sent.isEmpty() ? null : send(open, operation, sent, deferred);
+                if (rollback == null || !connections.awaitsConfirmation(open, rollback.error())) {
+                    return rollback;
+                }
+                giveBackConnection();
+                backOff();
             } catch (SQLException error) {
                 sent.forEach(request -> request.endAttempt(true));
                 database.countUnknownOutcomes(sent.stream()

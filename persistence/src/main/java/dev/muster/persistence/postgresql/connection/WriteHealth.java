@@ -148,7 +148,7 @@ final class WriteHealth {
                     .map(lock -> toFault(StoreFault.Kind.LOCKED, lock))
                     .orElse(null);
         } catch (SQLException failed) {
-            if (!SqlErrors.wasRolledBack(failed)) {
+            if (!SqlErrors.wasRolledBack(failed) || database.connections().awaitsConfirmation(session, failed)) {
                 throw failed;
             }
             if (SqlErrors.categoryOf(failed) != SqlErrors.Category.CONTENTION) {
