@@ -347,7 +347,9 @@ final class DurableKeyWriter {
         isLogTaskRunning = false;
         state = Idle.CLOSED;
         reopenAtNanos = nowNanos
-                + Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS).delayNanos(++consecutiveFailures);
+                + Backoff.doubling(retransmitNanos, MAX_BACKOFF_DOUBLINGS)
+                        .forStore()
+                        .delayNanos(++consecutiveFailures);
         assert isConsistent() : describeState();
     }
 

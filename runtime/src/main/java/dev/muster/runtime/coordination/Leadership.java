@@ -2,6 +2,7 @@ package dev.muster.runtime.coordination;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
+import dev.muster.sharding.foundation.threads.StoreOutage;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -26,6 +27,7 @@ public final class Leadership implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(Leadership.class);
     private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(100), Duration.ofSeconds(30));
 
+    private final StoreOutage storeOutage;
     private final LockClient client;
     private final String lockId;
     private final Subject subject;
@@ -49,6 +51,7 @@ public final class Leadership implements AutoCloseable {
     }
 
     Leadership(CoordinationHost host, LockClient client, String lockId, Subject subject) {
+        this.storeOutage = host.platform().storeOutage();
         this.client = client;
         this.lockId = lockId;
         this.subject = subject;
@@ -110,7 +113,9 @@ public final class Leadership implements AutoCloseable {
                     runTerm(new Term(lock, resigned::isDone));
                 }
             } catch (Throwable failure) { // The subject is user code and may throw anything.
-                backoff = nextBackoff(backoff, Duration.ofNanos(System.nanoTime() - startNanos));
+                backoff = storeOutage.explains(failure)
+                        ? BACKOFF.forStore().after(backoff)
+                        : nextBackoff(backoff, Duration.ofNanos(System.nanoTime() - startNanos));
                 LOG.warn(
                         "[{}] failed on this node, which will rejoin the leader election in [{}] ms",
                         lockId,

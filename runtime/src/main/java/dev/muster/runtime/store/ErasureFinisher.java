@@ -1,6 +1,7 @@
 package dev.muster.runtime.store;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.persistence.store.Erasures;
 import dev.muster.persistence.store.Erasures.Unfinished;
 import java.time.Duration;
@@ -56,11 +57,11 @@ final class ErasureFinisher {
                 LOG.warn(
                         "Failed to finish {} erasures, which muster ctl erasures lists; retrying every {} s. The last was {}",
                         failures.get(),
-                        POLL_INTERVAL.toSeconds(),
+                        Backoff.MAX_STORE_DELAY.toSeconds(),
                         lastFailure.get());
             }
             failedCount = failures.get();
-            return POLL_INTERVAL;
+            return failures.get() > 0 ? Backoff.MAX_STORE_DELAY : POLL_INTERVAL;
         });
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.runtime.store;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
@@ -20,7 +21,6 @@ import org.slf4j.Logger;
 /** Runs a node's {@link ErasureFinisher} and {@link LeftoverSweep} in the background. Thread safe. */
 public final class ErasureJobs implements AutoCloseable {
     private static final Logger LOG = OneLineLogger.of(ErasureJobs.class);
-    private static final Duration RETRY_DELAY = ErasureFinisher.POLL_INTERVAL;
 
     /** Keeps the sweep away from the store while a new node recovers its entities. */
     private static final Duration FIRST_SWEEP_DELAY = Duration.ofSeconds(10);
@@ -44,7 +44,7 @@ public final class ErasureJobs implements AutoCloseable {
                 "sweep the store for leftovers of erasures",
                 FIRST_SWEEP_DELAY,
                 false,
-                () -> isOldestHost() ? sweep.step() : CompletableFuture.completedFuture(RETRY_DELAY));
+                () -> isOldestHost() ? sweep.step() : CompletableFuture.completedFuture(ErasureFinisher.POLL_INTERVAL));
     }
 
     /** Returns how many erasures this node's last attempt could not finish. */
@@ -81,7 +81,7 @@ public final class ErasureJobs implements AutoCloseable {
                             if (failure != null && !isFailing && !isClosed) {
                                 LOG.warn("Failed to {}; retrying: {}", purpose, messageOf(failure));
                             }
-                            repeat(purpose, failure == null ? next : RETRY_DELAY, failure != null, job);
+                            repeat(purpose, failure == null ? next : Backoff.MAX_STORE_DELAY, failure != null, job);
                         });
             }
         });

@@ -185,6 +185,13 @@ final class LoadLimiter {
             return !isReading && nowNanos - progressNanos >= (isWaiting ? CHECK_INTERVAL : LONG_LOAD).toNanos();
         }
 
+        /** Lowers the bound, because the loads themselves may be overwhelming the store. */
+        void onStoreFailed() {
+            synchronized (LoadLimiter.this) {
+                bound = minBound;
+            }
+        }
+
         void release() {
             onReleased(this);
         }

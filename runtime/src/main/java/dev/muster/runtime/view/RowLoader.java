@@ -190,7 +190,9 @@ final class RowLoader<R> {
             committed = states.read(
                     entityId, new MarkingSource(host.source(), call), takeReplay(entityId), call::onReplaced);
         } catch (MarkingSource.StoreFailedException failed) {
-            onStateRead(budget.heapBytes()); // The loads themselves may be overwhelming the store.
+            if (call.slot != null) {
+                call.slot.onStoreFailed();
+            }
             return call.unread(
                     new Failure("Failed to read the store: " + failed.getMessage(), failed.getCause(), true));
         } catch (Throwable thrown) { // Constructors, upcasts and apply are user code.

@@ -105,6 +105,9 @@ final class TableFiller {
     private byte[] lastRetriedId = new byte[0];
     private int retryCount;
 
+    /** Identifies the timer of the scheduled pass. */
+    private long passTimerId;
+
     /** Whether the store has failed since the pass began, which keeps a build from ending. */
     private boolean hasStoreFailed;
 
@@ -299,7 +302,14 @@ final class TableFiller {
         }
         pass = Pass.SCHEDULED;
         Duration pollDelay = Collections.min(List.of(POLL_SPACING.multipliedBy(polledVersions.size()), MAX_POLL_DELAY));
-        after(Collections.max(List.of(RETRY_BACKOFF.delay(++retryCount), pollDelay)), () -> {
+        Duration delay = hasStoreFailed
+                ? Backoff.MAX_STORE_DELAY
+                : Collections.max(List.of(RETRY_BACKOFF.delay(++retryCount), pollDelay));
+        long timerId = ++passTimerId;
+        after(delay, () -> {
+            if (pass != Pass.SCHEDULED || timerId != passTimerId) {
+                return;
+            }
             isRescanning = lacksPolledIds && queued.isReady();
             pass = isRescanning ? Pass.SCANNING : Pass.RETRYING;
             queued = isRescanning ? queued.withScanRestarted() : queued;
@@ -345,6 +355,9 @@ final class TableFiller {
             addRow(id, row);
         }
         if (failure != null) {
+            if (failure.isTemporary() && !hasStoreFailed && pass == Pass.SCHEDULED) {
+                pass = Pass.NONE; // The next commit schedules an earlier one.
+            }
             hasStoreFailed |= failure.isTemporary();
             counters.onFailure(host.platform().nanoTime(), () -> logFailure(id, failure));
         }

@@ -171,7 +171,9 @@ final class ViewWorker {
                     reason);
         }
         lastFailure = reason;
-        host.schedule(BACKOFF.delay(++consecutiveFailures), this::start);
+        Backoff backoff = isExpected ? BACKOFF : BACKOFF.forStore();
+        consecutiveFailures = backoff.countFailure(consecutiveFailures);
+        host.schedule(backoff.delay(consecutiveFailures), this::start);
     }
 
     @GuardedBy("this")

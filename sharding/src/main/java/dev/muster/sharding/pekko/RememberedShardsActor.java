@@ -3,6 +3,7 @@ package dev.muster.sharding.pekko;
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 import static scala.jdk.javaapi.CollectionConverters.asScala;
 
+import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * failed. It is then written once the store is back, or by the next coordinator.
  */
 final class RememberedShardsActor extends AbstractActorWithTimers {
-    private static final Duration REOPEN_DELAY = Duration.ofSeconds(2);
+    private static final Duration REOPEN_DELAY = Backoff.MAX_STORE_DELAY;
 
     private final Props listProps;
     private final Set<String> stored = new TreeSet<>();

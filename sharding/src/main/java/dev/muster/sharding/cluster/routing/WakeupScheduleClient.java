@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
 import dev.muster.sharding.core.shard.ShardHost;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class WakeupScheduleClient {
     private static final Duration MIN_INITIAL_DELAY = Duration.ofMillis(500);
     private static final Duration MAX_INITIAL_DELAY = Duration.ofMillis(2500);
-    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+    private static final Duration RETRY_DELAY = Backoff.MAX_STORE_DELAY;
 
     private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
 

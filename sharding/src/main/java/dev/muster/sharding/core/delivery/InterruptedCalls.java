@@ -15,7 +15,7 @@ import java.util.Map;
 @Pure
 final class InterruptedCalls {
     /** The timeout of a call, and a margin for the difference between two nodes' clocks. */
-    private static final long HORIZON_MILLIS = 65_000;
+    static final long HORIZON_MILLIS = 65_000;
 
     private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(500), Duration.ofMillis(HORIZON_MILLIS));
 

@@ -296,22 +296,24 @@ public final class Outbox {
      * @return the number of consecutive failures of this message
      */
     public int onSendFailed(OutgoingMessage message, long nowNanos, double jitter) {
-        return onSendFailed(message, nowNanos, jitter, List.of());
+        return onSendFailed(message, nowNanos, jitter, List.of(), false);
     }
 
     /**
      * Schedules a retry like the overload without probes, and records the {@linkplain ErasureDeadlockProbes deadlock
      * probes} that came with the failure.
      */
-    public int onSendFailed(OutgoingMessage message, long nowNanos, double jitter, List<Long> probes) {
+    public int onSendFailed(
+            OutgoingMessage message, long nowNanos, double jitter, List<Long> probes, boolean isCausedByStore) {
         ReceiverQueue queue = queuesByReceiver.get(message.to());
         if (queue == null) {
             return 0;
         }
         unscheduleQueue(queue);
-        queue.failures++;
+        Backoff backoff = isCausedByStore ? BACKOFF.forStore() : BACKOFF;
+        queue.failures = isCausedByStore ? backoff.countFailure(queue.failures) : queue.failures + 1;
         queue.probes = probes;
-        queue.retryAtNanos = nowNanos + BACKOFF.jitteredNanos(queue.failures, jitter);
+        queue.retryAtNanos = nowNanos + backoff.jitteredNanos(queue.failures, jitter);
         backingOffQueues.add(queue);
         return queue.failures;
     }

@@ -38,8 +38,8 @@ import org.slf4j.Logger;
  * <p>One write is in progress at a time, and it contains every change since the previous one. A change that makes a
  * wake-up earlier is written at once, because an entity may be waiting for it. A change that postpones or removes one
  * waits for the next write, because losing it causes at most an unnecessary activation. The stored time of an entity is
- * therefore never later than the time in memory, unless a write is due or in progress, or {@link InterruptedCalls} has
- * brought it forward.
+ * therefore never later than the time in memory, unless a write is due or in progress, or {@link InterruptedCalls}
+ * or {@link WakeupsAwaitingStore} has brought it forward.
  *
  * <p>The shard's owner actor is the parent. It starts this actor if the store has a snapshot of the schedule, or on
  * first use. The snapshot is the only sign that a schedule exists, so no registration is confirmed before the first
@@ -69,6 +69,7 @@ public final class WakeupScheduleActor extends AbstractActor {
     private final Semaphore activationPermits;
 
     private final WakeupSchedule schedule = new WakeupSchedule();
+    private final WakeupsAwaitingStore awaitingStore = new WakeupsAwaitingStore(schedule);
 
     /** Null unless the entities are workflows. */
     private final @Nullable InterruptedCalls interruptedCalls;
@@ -107,7 +108,7 @@ public final class WakeupScheduleActor extends AbstractActor {
             implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
     /** Reports that an entity failed to activate, or failed afterward, so its due work may not have been done. */
-    public record ActivationFailed(String entityId)
+    public record ActivationFailed(String entityId, boolean isCausedByStore)
             implements NoSerializationVerificationNeeded, DeadLetterSuppression {}
 
     private enum Tick implements NoSerializationVerificationNeeded, DeadLetterSuppression {
@@ -212,7 +213,9 @@ public final class WakeupScheduleActor extends AbstractActor {
     }
 
     private void onRecoveryFailed(Throwable cause) {
-        LOG.warn("Failed to read the wake-up schedule of [{}]: [{}]", typeName, cause.toString());
+        if (!platform.storeOutage().isRecent()) { // The store logs its outage once, for all shards.
+            LOG.warn("Failed to read the wake-up schedule of [{}]: [{}]", typeName, cause.toString());
+        }
         getContext().stop(getSelf());
     }
 
@@ -222,10 +225,7 @@ public final class WakeupScheduleActor extends AbstractActor {
         } else if (command instanceof Reschedule reschedule) {
             onReschedule(reschedule);
         } else if (command instanceof ActivationFailed failed) {
-            schedule.onActivationFailed(failed.entityId());
-            if (interruptedCalls != null) {
-                interruptedCalls.onEntityFailed(failed.entityId(), platform.currentTimeMillis());
-            }
+            onActivationFailed(failed);
         } else if (command == Tick.INSTANCE) {
             cancelTick();
             isWriteDue |= !bufferedEntries.isEmpty() && platform.nanoTime() - flushNanos >= 0;
@@ -234,9 +234,25 @@ public final class WakeupScheduleActor extends AbstractActor {
         }
     }
 
+    private void onActivationFailed(ActivationFailed failed) {
+        long nowMillis = platform.currentTimeMillis();
+        schedule.onActivationFailed(failed.entityId());
+        if (failed.isCausedByStore()) {
+            awaitingStore.onStoreFailed(failed.entityId(), nowMillis);
+            return;
+        }
+        awaitingStore.onStoreReached(failed.entityId(), nowMillis);
+        if (interruptedCalls != null) {
+            interruptedCalls.onEntityFailed(failed.entityId(), nowMillis);
+        }
+    }
+
     private void onRegister(Register register) {
         if (schedule.register(register.entityId(), register.wakeupMillis())) {
             buffer(new Entry(register.entityId(), register.wakeupMillis()));
+            isWriteDue = true;
+        } else if (awaitingStore.takeUnstored(register.entityId())) {
+            buffer(new Entry(register.entityId(), platform.currentTimeMillis()));
             isWriteDue = true;
         }
         isWriteDue |= !hasSnapshot && !isWriting;
@@ -252,8 +268,10 @@ public final class WakeupScheduleActor extends AbstractActor {
         if (interruptedCalls != null) {
             interruptedCalls.onEntityWoken(reschedule.entityId());
         }
-        boolean isEarlier = !schedule.covers(reschedule.entityId(), reschedule.wakeupMillis());
-        if (schedule.reschedule(reschedule.entityId(), reschedule.wakeupMillis())) {
+        awaitingStore.onStoreReached(reschedule.entityId(), platform.currentTimeMillis());
+        boolean isUnstored = awaitingStore.takeUnstored(reschedule.entityId());
+        boolean isEarlier = isUnstored || !schedule.covers(reschedule.entityId(), reschedule.wakeupMillis());
+        if (schedule.reschedule(reschedule.entityId(), reschedule.wakeupMillis()) || isUnstored) {
             buffer(new Entry(reschedule.entityId(), reschedule.wakeupMillis()));
             isWriteDue |= isEarlier || bufferedEntries.size() >= MAX_BUFFERED_ENTRIES;
         }

@@ -3,6 +3,7 @@ package dev.muster.sharding.core.entity;
 import static dev.muster.sharding.foundation.observation.EntityStep.Result.SUCCESS;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
@@ -68,6 +69,9 @@ public final class Activation extends EntityMailbox {
 
     /** Whether the restart tracker has a record of this entity. It saves a lookup after each input. */
     private boolean isOnFailureStreak;
+
+    /** Whether the rejection that is being handled comes from the wake-up schedule, and not from the data. */
+    private boolean isScheduleFailure;
 
     private volatile @Nullable EntityName awaited;
     private volatile boolean isPassivationRequested;
@@ -186,12 +190,18 @@ public final class Activation extends EntityMailbox {
         } else if (failure == null) {
             registration.write().run();
         } else {
-            // A restart at once would repeat a tell's write as fast as the schedule fails.
-            perform(
-                    lifecycle()
-                            .onStoreResult(
-                                    turns().hasTellInCommit() ? StoreResult.FAILED : StoreResult.REJECTED, conditions),
-                    registration);
+            isScheduleFailure = true;
+            try {
+                // A restart at once would repeat a tell's write as fast as the schedule fails.
+                perform(
+                        lifecycle()
+                                .onStoreResult(
+                                        turns().hasTellInCommit() ? StoreResult.FAILED : StoreResult.REJECTED,
+                                        conditions),
+                        registration);
+            } finally {
+                isScheduleFailure = false;
+            }
         }
     }
 
@@ -317,7 +327,12 @@ public final class Activation extends EntityMailbox {
             case FAIL_START_WITHOUT_LEASE -> tell(new NoLease(requireInstance()));
 
             case RUN_DUE_WORK -> requireInstance().submit(StoredWork.DUE);
-            case RETRY_WAKEUP_LATER -> shard().retryWakeupLater(entityId());
+            case RETRY_WAKEUP_LATER ->
+                shard().retryWakeupLater(
+                                entityId(),
+                                lifecycle().phase() == Phase.BACKING_OFF
+                                        ? lastFailedOnStore()
+                                        : isStoreFailure(subject instanceof Throwable cause ? cause : null));
             case COMPLETE_WRITE -> {
                 onWriteCommitted();
                 turns().onCommitted(this::endFailureStreak);
@@ -365,7 +380,8 @@ public final class Activation extends EntityMailbox {
             }
 
             case RECORD_FAILURE -> {
-                entities().restartTracker().recordFailure(entityId(), platform().nanoTime());
+                boolean isCausedByStore = isStoreFailure(subject instanceof Throwable cause ? cause : null);
+                entities().restartTracker().recordFailure(entityId(), platform().nanoTime(), isCausedByStore);
                 isOnFailureStreak = true;
             }
             case CHECK_BACKOFF -> perform(lifecycle().restartOrBackOff(conditions));
@@ -479,7 +495,7 @@ public final class Activation extends EntityMailbox {
             LOG.warn("{}", failure.getMessage(), failure.getCause());
             return failure;
         });
-        perform(lifecycle().onHandlerFailed(failure.isStoredWork()));
+        perform(lifecycle().onHandlerFailed(failure.isStoredWork()), failure.getCause());
     }
 
     /** Refuses the queued requests of an entity that has stopped, except for those that move or wait. */
@@ -570,7 +586,7 @@ public final class Activation extends EntityMailbox {
         if (wasWoken && hasLease()) {
             probed.wakeup().update();
         } else if (wasWoken) {
-            shard().retryWakeupLater(entityId());
+            shard().retryWakeupLater(entityId(), false);
         }
         perform(lifecycle().onProbeAnswered());
     }
@@ -605,7 +621,9 @@ public final class Activation extends EntityMailbox {
     private void failStart(Throwable cause, RequestObstacle obstacle) {
         shard().unreadableEntities().onStartFailed(entityId(), storage.unreadableData());
         entities().typeContext().environment().onEntityFailed(cause, ReplyTo.IGNORE);
-        if (obstacle == RequestObstacle.STORE_FAILED && hasTellsAwaitingStore()) {
+        if (obstacle == RequestObstacle.STORE_FAILED
+                && (hasTellsAwaitingStore()
+                        || (lastFailedOnStore() && platform().storeOutage().isRecent()))) {
             LOG.debug("{} still cannot start: [{}]", label(), cause.toString());
         } else if (isOnFailureStreak || cause instanceof NotOwner) {
             LOG.warn("{} could not start: [{}]", label(), cause.toString());
@@ -639,6 +657,17 @@ public final class Activation extends EntityMailbox {
         perform(lifecycle().onErasureCompleted(conditions));
     }
 
+    @Override
+    public boolean isStoreFailure(@Nullable Throwable cause) {
+        return isScheduleFailure
+                || lifecycle().isStoppedByStore()
+                || platform().storeOutage().explains(cause);
+    }
+
+    private boolean lastFailedOnStore() {
+        return entities().restartTracker().failureStreak(entityId()).isCausedByStore();
+    }
+
     private void endFailureStreak() {
         if (isOnFailureStreak) {
             isOnFailureStreak = false;
@@ -651,8 +680,7 @@ public final class Activation extends EntityMailbox {
         long nowNanos = platform().nanoTime();
         long delayNanos = streak.canRestart(nowNanos) ? 1 : streak.restartAtNanos() - nowNanos;
         if (hasTellsAwaitingStore() && streak.count() == 0) { // The restart tracker is full.
-            delayNanos =
-                    entities().typeContext().settings().restartBackoff().most().toNanos();
+            delayNanos = Backoff.MAX_STORE_DELAY.toNanos();
         }
         tellAfter(
                 Duration.ofNanos(

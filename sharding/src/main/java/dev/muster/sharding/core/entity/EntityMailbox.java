@@ -400,4 +400,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
             }
         }
     }
+
+    /** Returns whether the failure that is being handled is attributed to the store, which limits its backoff. */
+    public abstract boolean isStoreFailure(@Nullable Throwable cause);
 }

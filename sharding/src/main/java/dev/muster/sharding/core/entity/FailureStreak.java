@@ -14,12 +14,17 @@ import dev.muster.sharding.RestartBackoff;
  *
  * @param count the number of consecutive failures
  * @param restartAtNanos the earliest restart time; meaningless if {@code count} is 0
+ * @param isCausedByStore whether the last failure was attributed to the store
  */
-public record FailureStreak(int count, long restartAtNanos) {
+public record FailureStreak(int count, long restartAtNanos, boolean isCausedByStore) {
     /** The streak of an entity that has not failed. */
     public static final FailureStreak NONE = new FailureStreak(0, 0);
 
     private static final int MAX_FAILURES_TO_KEEP_TELLS = 1000;
+
+    public FailureStreak(int count, long restartAtNanos) {
+        this(count, restartAtNanos, false);
+    }
 
     /**
      * Returns the streak after another failure. The first failure allows an immediate restart, and later ones impose a
@@ -30,6 +35,15 @@ public record FailureStreak(int count, long restartAtNanos) {
             return new FailureStreak(1, nowNanos);
         }
         return new FailureStreak(count + 1, nowNanos + nextBackoffNanos(backoff));
+    }
+
+    /** Like {@link #withFailure}, with the limited backoff for a failure of the store. */
+    FailureStreak withStoreFailure(RestartBackoff backoff, long nowNanos) {
+        if (isExpired(backoff, nowNanos)) {
+            return new FailureStreak(1, nowNanos, true);
+        }
+        Backoff limited = Backoff.between(backoff.least(), backoff.most()).forStore();
+        return new FailureStreak(limited.countFailure(count), nowNanos + limited.delayNanos(count), true);
     }
 
     public boolean canRestart(long nowNanos) {

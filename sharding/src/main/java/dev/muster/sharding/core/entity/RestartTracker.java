@@ -29,7 +29,7 @@ public final class RestartTracker {
     }
 
     /** Records a failure and returns the updated streak, which contains the earliest restart time. */
-    FailureStreak recordFailure(String entityId, long nowNanos) {
+    FailureStreak recordFailure(String entityId, long nowNanos, boolean isCausedByStore) {
         if (failuresSinceCleanup.incrementAndGet() >= Math.max(MIN_FAILURES_BETWEEN_CLEANUPS, streaks.size())) {
             failuresSinceCleanup.set(0);
             streaks.values().removeIf(streak -> streak.isExpired(backoff, nowNanos));
@@ -37,9 +37,10 @@ public final class RestartTracker {
         if (streaks.size() >= MAX_TRACKED_ENTITIES && !streaks.containsKey(entityId)) {
             return FailureStreak.NONE.withFailure(backoff, nowNanos);
         }
-        return streaks.compute(
-                entityId,
-                (key, before) -> (before == null ? FailureStreak.NONE : before).withFailure(backoff, nowNanos));
+        return streaks.compute(entityId, (key, before) -> {
+            FailureStreak streak = before == null ? FailureStreak.NONE : before;
+            return isCausedByStore ? streak.withStoreFailure(backoff, nowNanos) : streak.withFailure(backoff, nowNanos);
+        });
     }
 
     /** Clears an entity's failures after it has handled an input successfully. */

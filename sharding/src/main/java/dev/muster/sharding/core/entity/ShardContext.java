@@ -158,8 +158,8 @@ public final class ShardContext {
     }
 
     /** Repeats the scheduled wake-up that has activated the entity, if one has, after a delay. */
-    void retryWakeupLater(String entityId) {
-        wakeupSchedule.accept(new WakeupScheduleActor.ActivationFailed(entityId));
+    void retryWakeupLater(String entityId, boolean isCausedByStore) {
+        wakeupSchedule.accept(new WakeupScheduleActor.ActivationFailed(entityId, isCausedByStore));
     }
 
     void tellOwner(Object message) {

@@ -126,6 +126,11 @@ public final class Lifecycle {
         return obstacle;
     }
 
+    /** Returns whether the store has stopped the entity. Valid while the outputs of a failure are performed. */
+    public boolean isStoppedByStore() {
+        return instance == Instance.NONE && obstacle == RequestObstacle.STORE_FAILED;
+    }
+
     /** Returns whether an input is waiting for its write or erasure. */
     public boolean isWriting() {
         return phase == Phase.WRITING

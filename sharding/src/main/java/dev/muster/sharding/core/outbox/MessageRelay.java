@@ -400,12 +400,14 @@ public final class MessageRelay implements EntityFeature {
     void onDeliveryFailed(Outbox outbox, OutgoingMessage message, SendOutcome outcome, Throwable failure) {
         progress.failedAttempts()
                 .recordMessage(self(), message, outbox.queuedBehindFirst(message.to()), outcome.isAnswer(), failure);
+        boolean isCausedByStore = mailbox.isStoreFailure(failure);
         int failures = outbox.onSendFailed(
                 message,
                 mailbox.platform().nanoTime(),
                 mailbox.platform().random().nextDouble(),
-                InboxNotice.probesOf(outcome.failure()));
-        if (failures == FAILURES_BEFORE_WARNING) {
+                InboxNotice.probesOf(outcome.failure()),
+                isCausedByStore);
+        if (failures == FAILURES_BEFORE_WARNING && !isCausedByStore) {
             LOG.warn(
                     "Failed to deliver [{}] from {} to {}, or to handle the reply; retrying with " + "backoff: [{}]",
                     message.message().name(),

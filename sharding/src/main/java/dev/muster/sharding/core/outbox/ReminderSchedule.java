@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.outbox;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
@@ -193,7 +194,7 @@ final class ReminderSchedule {
 
         @Override
         protected void onFailed(Throwable cause) {
-            postpone(due, Reminders.RETRY_DELAY, cause);
+            postpone(due, mailbox.isStoreFailure(cause) ? Backoff.MAX_STORE_DELAY : Reminders.RETRY_DELAY, cause);
         }
 
         @Override

@@ -39,7 +39,8 @@ public final class StoreOutage {
         return isRecent() && isFailedCall(failure);
     }
 
-    private boolean isRecent() {
+    /** Returns whether the store has a fault, or had one a moment ago. */
+    public boolean isRecent() {
         long nowNanos = nanoTime.getAsLong();
         if (hasFault.getAsBoolean()) {
             faultSeenNanos = nowNanos;

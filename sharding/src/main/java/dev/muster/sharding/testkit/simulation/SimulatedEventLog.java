@@ -167,7 +167,7 @@ public final class SimulatedEventLog {
             if (!isOpen()) {
                 return;
             }
-            if (cluster.faults().strikes(InjectedFault.STORE_FAILURE, subject)) {
+            if (cluster.store().isDown() || cluster.faults().strikes(InjectedFault.STORE_FAILURE, subject)) {
                 cluster.trace().addFault(participant, () -> "a read of the event log fails");
                 batch.completeExceptionally(new IllegalStateException("injected fault: the store is unavailable"));
                 return;

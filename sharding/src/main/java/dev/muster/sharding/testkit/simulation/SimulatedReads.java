@@ -108,7 +108,7 @@ public final class SimulatedReads implements CommittedStates.Source {
     }
 
     private void failIfStruck() {
-        if (cluster.faults().strikes(InjectedFault.STORE_FAILURE, participant)) {
+        if (cluster.store().isDown() || cluster.faults().strikes(InjectedFault.STORE_FAILURE, participant)) {
             cluster.trace().addFault(participant, () -> "a request to the database fails");
             throw SimulatedStore.injectedFailure("the store is unavailable");
         }

@@ -58,11 +58,16 @@ public final class SimulatedStore {
         this.cluster = cluster;
         this.serializer = serializer;
         this.memory = new InMemoryStore(cluster.scheduler()::now, new TracedConflicts());
+        cluster.scheduler().storeOutage().watch(this::isDown);
     }
 
     /** Starts or ends an outage, which fails every operation, even one that has run and is not answered yet. */
     public void setDown(boolean isOutage) {
         isDown = isOutage;
+    }
+
+    boolean isDown() {
+        return isDown;
     }
 
     /** Plants the fault "no fence check", in order to test a checker. */
