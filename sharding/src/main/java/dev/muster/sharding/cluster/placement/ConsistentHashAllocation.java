@@ -4,6 +4,7 @@ import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
+import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.pekko.BatchAllocationStrategy;
 import dev.muster.sharding.pekko.DrainSchedule;
 import dev.muster.sharding.pekko.Members;
@@ -61,6 +62,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private final StoreAccessTable storeAccess;
     private final AnnouncedDrains drains;
     private final String typeName;
+    private final ProtocolRegistry protocols;
     private volatile @Nullable CachedPlacement cachedPlacement;
 
     /**
@@ -80,6 +82,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         this.lease = NodeLease.of(Adapter.toTyped(system));
         this.policy = new PlacementPolicy(settings.shards(), settings.movesAtOnce());
         this.typeName = typeName;
+        this.protocols = ProtocolRegistry.of(system);
         this.balancing = balancing;
         this.drains = AnnouncedDrains.of(system);
         this.moveStats = ShardMoveStats.of(system);
@@ -196,7 +199,15 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
             moveStats.record(MoveCause.STORE, due.size());
             return Futures.successful(due);
         }
+        List<String> stalling = stallingHosts(targetMembersWithStore(state, hosted.keySet()), hosted.keySet());
+        Set<String> stalled = shardsOn(stalling, hosted);
+        if (!stalled.isEmpty() && state.getUnreachable().isEmpty()) {
+            balancing.suspend(typeName);
+            stalled.removeAll(rebalanceInProgress);
+            return Futures.successful(stalled);
+        }
         List<String> excluded = new ArrayList<>(evacuated);
+        excluded.addAll(stalling);
         excluded.addAll(storeAccess.hostsToAvoid(typeName, eligibleHosts(peers, hosted.keySet()), nowNanos));
         hosted.keySet().removeAll(excluded);
         return balance(hosted, excludeHosts(peers, excluded), rebalanceInProgress);
@@ -220,10 +231,21 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     }
 
     /** Returns the members that host the type, except those that lack the store or have not been ready yet. */
-    private List<PlacementMember> targetMembers(CurrentClusterState state, Set<String> registered) {
+    private List<PlacementMember> targetMembersWithStore(CurrentClusterState state, Set<String> registered) {
         List<PlacementMember> peers = hostingMembers(state, typeName, registered);
         return excludeHosts(
                 peers, storeAccess.hostsToAvoid(typeName, eligibleHosts(peers, registered), System.nanoTime()));
+    }
+
+    private List<PlacementMember> targetMembers(CurrentClusterState state, Set<String> registered) {
+        List<PlacementMember> peers = targetMembersWithStore(state, registered);
+        return excludeHosts(peers, stallingHosts(peers, registered));
+    }
+
+    private List<String> stallingHosts(List<PlacementMember> peers, Set<String> registered) {
+        return ShareHosts.mayStallHere(typeName, protocols)
+                ? ShareHosts.hostsToLeave(hostAndPort(cluster.selfAddress()), peers, eligibleHosts(peers, registered))
+                : List.of();
     }
 
     private static List<String> eligibleHosts(List<PlacementMember> peers, Set<String> registered) {

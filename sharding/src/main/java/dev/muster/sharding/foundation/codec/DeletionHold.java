@@ -38,6 +38,10 @@ public final class DeletionHold {
 
     public record WaitingErasure(String entityId, Instant since, Instant triedAt, String reason, boolean isForced) {}
 
+    boolean hasReaders() {
+        return readers != null;
+    }
+
     public void setReaders(Readers ofType) {
         readers = ofType;
     }

@@ -72,6 +72,11 @@ public final class RolloutGuard {
         return firstCall;
     }
 
+    /** Returns whether the type has consumers, and events with a component of a newer release. */
+    public boolean mayStallConsumers() {
+        return deletionHold.hasReaders() && !history.newer().isEmpty();
+    }
+
     public DeletionHold deletionHold() {
         return deletionHold;
     }
