@@ -204,6 +204,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         if (!stalled.isEmpty() && state.getUnreachable().isEmpty()) {
             balancing.suspend(typeName);
             stalled.removeAll(rebalanceInProgress);
+            moveStats.record(balancing.moveCause(typeName), stalled.size());
             return Futures.successful(stalled);
         }
         List<String> excluded = new ArrayList<>(evacuated);
