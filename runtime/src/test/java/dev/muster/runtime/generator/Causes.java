@@ -74,7 +74,14 @@ final class Causes {
         }
         return switch (input.channel) {
             case ASK -> isParked && (mayBeEvicted() || (previous.isAnswered && model.has(Feature.FULL_OUTBOX)));
-            case TELL, TIMER, PIPE -> false;
+            // A tell waits for the store if its write has failed and was not stored (ADR 94).
+            case TELL ->
+                !previous.isCommitted
+                        && !previous.isDoomed()
+                        && previous.outcome == Outcome.WRITE
+                        && previous.instance != next.instance
+                        && hasRestartSince(previous.time);
+            case TIMER, PIPE -> false;
             case ONCE ->
                 hasRestartSince(previous.time)
                         || ((previous.isDoomed()
