@@ -94,6 +94,14 @@ class ReplacedRecordsTest {
     }
 
     @Test
+    void a_state_of_only_numbers_is_edited_even_if_all_of_them_change() {
+        assertOverwritten(
+                new New.State(null, new New.Bid(null, 100, false, null), "visa"),
+                new Old.State("ann", new Old.Bid(null, 900, false)),
+                new New.State("ann", new New.Bid(null, 900, false, null), "visa"));
+    }
+
+    @Test
     void a_sole_amount_can_drop_to_zero() {
         assertOverwritten(newBid(null, 100, null, "visa"), oldBid(null, 0), newBid(null, 0, null, "visa"));
     }

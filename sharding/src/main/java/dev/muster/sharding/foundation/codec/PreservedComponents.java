@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class PreservedComponents {
     private final String storedName;
     private final Rules rules;
+    private final StoredPart root;
 
     /** The records that have changed under their name or key, and the parts without a counterpart. */
     private final List<Step> changed = new ArrayList<>();
@@ -62,7 +63,8 @@ final class PreservedComponents {
     /** @param map identifies the map of which the part is a value; null if it is not one */
     private record Placed(StoredPart part, @Nullable Object map) {}
 
-    private PreservedComponents(String storedName, Rules rules) {
+    private PreservedComponents(String storedName, StoredPart root, Rules rules) {
+        this.root = root;
         this.storedName = storedName;
         this.rules = rules;
     }
@@ -93,7 +95,7 @@ final class PreservedComponents {
      * @throws ReleaseMismatchException if a required value has no certain place in {@code next}
      */
     static boolean copy(String storedName, StoredPart stored, StoredPart next, boolean isInitial, Rules rules) {
-        PreservedComponents copier = new PreservedComponents(storedName, rules);
+        PreservedComponents copier = new PreservedComponents(storedName, stored, rules);
         copier.continueAt(stored, next, isInitial && !stored.knownContent().equals(next.knownContent()));
         copier.followMoves(stored);
         return copier.hasCopied;
@@ -105,7 +107,8 @@ final class PreservedComponents {
             boolean isReplaced = isInReplaced
                     || (!isEqual
                             && !rules.isBuiltIn().test(nameOf(stored))
-                            && RecordReplacement.isReplaced(stored, next));
+                            && RecordReplacement.isReplaced(stored, next)
+                            && (!stored.equals(root) || RecordReplacement.hasIdentifier(stored)));
             if (isEqual) {
                 copyOwnValues(stored, next, isReplaced);
             } else {

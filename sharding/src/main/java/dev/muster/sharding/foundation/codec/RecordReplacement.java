@@ -37,6 +37,27 @@ final class RecordReplacement {
                                 isCleared(before.getOrDefault(name, MISSING), after.getOrDefault(name, MISSING)));
     }
 
+    /**
+     * Returns whether a record has a text, a UUID or a collection, which may name an owner. A state without one, such as a count and a sum,
+     * is identified by its entity alone, and so is never replaced.
+     */
+    static boolean hasIdentifier(StoredPart record) {
+        return hasIdentifier(record.shape(), record.value());
+    }
+
+    private static boolean hasIdentifier(ValueShape declared, JsonNode value) {
+        if (value.isMissingNode() || ReadabilityChecker.isEmptyValue(value)) {
+            return false;
+        }
+        ValueShape shape = declared instanceof ValueShape.OrNull nullable ? nullable.value() : declared;
+        if (shape instanceof ValueShape.Struct struct) {
+            return struct.properties().entrySet().stream()
+                    .anyMatch(property -> hasIdentifier(
+                            property.getValue().shape(), PresenceMarks.unmark(value.path(property.getKey()))));
+        }
+        return shape == ValueShape.Scalar.STRING || shape == ValueShape.Scalar.UUID || value.isContainerNode();
+    }
+
     /** The parts share no value. An empty collection that gains elements has only grown. */
     private static boolean isOverwritten(StoredPart stored, StoredPart next) {
         return hasValue(stored) || (hasValue(next) && !stored.value().isContainerNode());
