@@ -10,9 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -66,6 +69,34 @@ class RoutineRestartTest {
 
         isWarm.set(true);
         await().atMost(PATIENCE).until(() -> findHosts().contains("cold"));
+    }
+
+    @Test
+    void a_ready_node_gets_its_part_of_the_shards_of_an_unready_one() {
+        Node cold = start("cold", 0);
+        cold.readiness().require("cache-warm", () -> Optional.of("loading"));
+        assertThat(findHosts()).containsExactly("cold");
+
+        start("ready", 0, cold.self().node().address());
+
+        await().atMost(PATIENCE).until(() -> findHosts().contains("ready"));
+    }
+
+    @Test
+    void a_node_that_has_announced_its_leave_gets_no_shards() {
+        Node leaver = start("leaver", 0);
+        start("staying", 0, leaver.self().node().address());
+        await().atMost(PATIENCE).until(() -> nodes.get(1).readiness().faults().isEmpty());
+        CompletableFuture<Set<String>> hosts = new CompletableFuture<>();
+        CoordinatedShutdown.get(leaver.system())
+                .addTask(
+                        CoordinatedShutdown.PhaseServiceStop(),
+                        "find-hosts",
+                        () -> hosts.completeAsync(this::findHosts).thenApply(found -> Done.done()));
+
+        leaver.close();
+
+        assertThat(hosts).isCompletedWithValue(Set.of("staying"));
     }
 
     private Set<String> findHosts() {

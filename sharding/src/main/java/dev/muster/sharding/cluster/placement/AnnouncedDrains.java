@@ -1,15 +1,18 @@
 package dev.muster.sharding.cluster.placement;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.pekko.DrainSchedule;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
+import org.apache.pekko.cluster.Member;
 import org.jspecify.annotations.Nullable;
 
 /** The shards with entities that each leaving member has announced, for the coordinators on this node. Thread safe. */
@@ -18,6 +21,8 @@ public final class AnnouncedDrains implements Extension {
             new PerSystemExtensionId<>(system -> new AnnouncedDrains());
 
     private final Map<String, Map<String, List<Integer>>> byAddress = new ConcurrentHashMap<>();
+
+    private final Set<NodeId> leavers = ConcurrentHashMap.newKeySet();
 
     private AnnouncedDrains() {}
 
@@ -29,7 +34,17 @@ public final class AnnouncedDrains implements Extension {
         byAddress.put(member.address(), shardsByType);
     }
 
+    /** Records that a member has announced its leave, which can be long before its hand-off. */
+    public void addLeaver(NodeId member) {
+        leavers.add(member);
+    }
+
+    boolean isLeaving(Member member) {
+        return !leavers.isEmpty() && leavers.contains(MembershipView.toNodeId(member.uniqueAddress()));
+    }
+
     public void remove(NodeId member) {
+        leavers.remove(member);
         byAddress.remove(member.address());
     }
 

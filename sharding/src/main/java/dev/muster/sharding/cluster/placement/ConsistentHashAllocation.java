@@ -175,15 +175,14 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
      * Returns the shards that should move. Pekko starts moving them when the future completes, and may call this method
      * again in the meantime.
      *
-     * <p>Balancing pauses while a host without the store has not been evacuated. It then continues without that host,
-     * and without the hosts that have not been ready yet.
+     * <p>Balancing pauses while a host without the store has not been evacuated. It then continues without that host.
      */
     @Override
     public Future<Set<String>> rebalance(
             Map<ActorRef, IndexedSeq<String>> currentShardAllocations, Set<String> rebalanceInProgress) {
         CurrentClusterState state = cluster.state();
         SortedMap<String, Collection<ShardId>> hosted = shardsByAddress(regionsOfHosts(state, currentShardAllocations));
-        List<PlacementMember> peers = hostingMembers(state, typeName, hosted.keySet());
+        List<PlacementMember> peers = hostsWithLeavers(state, hosted.keySet());
         balancing.placeTogether(PlacementRoles.typesPlacedWith(state.getMembers(), typeName), policy);
         List<String> evacuating = hostsToEvacuate(peers, hosted.keySet());
         evacuating.forEach(this::markEvacuated);
@@ -209,9 +208,19 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         }
         List<String> excluded = new ArrayList<>(evacuated);
         excluded.addAll(stalling);
-        excluded.addAll(storeAccess.hostsToAvoid(typeName, eligibleHosts(peers, hosted.keySet()), nowNanos));
+        // An unready host takes part only to give up what it has above the average.
+        List<String> unready = storeAccess.hostsToAvoid(typeName, eligibleHosts(peers, hosted.keySet()), nowNanos);
+        double limit =
+                hosted.values().stream().mapToInt(Collection::size).average().orElse(0) + 1;
+        unready.stream()
+                .filter(host -> hosted.getOrDefault(host, List.of()).size() <= limit)
+                .forEach(excluded::add);
         hosted.keySet().removeAll(excluded);
-        return balance(hosted, excludeHosts(peers, excluded), rebalanceInProgress);
+        return balance(
+                hosted,
+                excludeHosts(peers, excluded),
+                excluded.containsAll(unready) ? hosted.keySet() : unready,
+                rebalanceInProgress);
     }
 
     /** A hand-off needs a reply from every region, so none starts while a member is unreachable. */
@@ -233,7 +242,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
 
     /** Returns the members that host the type, except those that lack the store or have not been ready yet. */
     private List<PlacementMember> targetMembersWithStore(CurrentClusterState state, Set<String> registered) {
-        List<PlacementMember> peers = hostingMembers(state, typeName, registered);
+        List<PlacementMember> peers = hostsWithLeavers(state, registered);
         return excludeHosts(
                 peers, storeAccess.hostsToAvoid(typeName, eligibleHosts(peers, registered), System.nanoTime()));
     }
@@ -241,6 +250,24 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private List<PlacementMember> targetMembers(CurrentClusterState state, Set<String> registered) {
         List<PlacementMember> peers = targetMembersWithStore(state, registered);
         return excludeHosts(peers, stallingHosts(peers, registered));
+    }
+
+    /** Returns the hosts. One that has announced its leave counts as leaving, unless no other can take shards. */
+    private List<PlacementMember> hostsWithLeavers(CurrentClusterState state, Set<String> registered) {
+        List<PlacementMember> peers = hostingMembers(state, typeName, registered);
+        Set<String> leaving = new HashSet<>();
+        for (Member member : state.getMembers()) {
+            if (drains.isLeaving(member)) {
+                leaving.add(hostAndPort(member.address()));
+            }
+        }
+        return leaving.containsAll(eligibleHosts(peers, registered))
+                ? peers
+                : peers.stream()
+                        .map(peer -> leaving.contains(peer.address())
+                                ? new PlacementMember(peer.host(), PlacementMember.Eligibility.JOINING_OR_LEAVING)
+                                : peer)
+                        .toList();
     }
 
     private List<String> stallingHosts(List<PlacementMember> peers, Set<String> registered) {
@@ -272,6 +299,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private Future<Set<String>> balance(
             SortedMap<String, Collection<ShardId>> hosted,
             List<PlacementMember> peers,
+            Collection<String> sources,
             Set<String> rebalanceInProgress) {
         Optional<HomePlacement> placement = placementFor(hosted.keySet(), peers);
         if (placement.isEmpty()) {
@@ -284,7 +312,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         hosted.forEach((address, shards) -> {
             SortedSet<ShardId> dueOnHost = new TreeSet<>(due);
             dueOnHost.retainAll(shards);
-            if (!dueOnHost.isEmpty()) {
+            if (!dueOnHost.isEmpty() && sources.contains(address)) {
                 dueByAddress.put(address, dueOnHost);
             }
         });

@@ -89,6 +89,7 @@ public final class GracefulLeave {
     }
 
     private void recordDrain(NodeId leaver, LeaveStatus status) {
+        AnnouncedDrains.of(node.system()).addLeaver(leaver);
         if (status.stage() == LeaveStatus.Stage.HANDING_OFF) {
             AnnouncedDrains.of(node.system()).put(leaver, status.handedOff());
         }
