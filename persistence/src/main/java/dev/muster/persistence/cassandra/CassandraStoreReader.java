@@ -10,6 +10,7 @@ import dev.muster.persistence.cassandra.index.CassandraOffset;
 import dev.muster.persistence.cassandra.index.EventIndex.SecondsPage;
 import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.cassandra.index.IndexFollower;
+import dev.muster.persistence.reading.SelectiveEventReader;
 import dev.muster.persistence.reading.StoreReader;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
@@ -28,7 +30,7 @@ import org.apache.pekko.serialization.SerializationExtension;
  * Implements {@link StoreReader} with plain, unfenced queries. It reads the events of a type through a
  * {@link IndexFollower}, like any other reader of the event log.
  */
-public final class CassandraStoreReader extends StoreReader {
+public final class CassandraStoreReader extends StoreReader implements SelectiveEventReader {
     private static final String EVENT_LOG_KEY = "muster.persistence.cassandra.journal.event-log";
 
     /**
@@ -154,6 +156,15 @@ public final class CassandraStoreReader extends StoreReader {
      */
     @Override
     public EventPage readEvents(String entityType, EventOffset after) {
+        return readPage(entityType, after, any -> true, PAGE_EVENTS);
+    }
+
+    @Override
+    public EventPage readEvents(String entityType, EventOffset after, Predicate<String> persistenceIds) {
+        return readPage(entityType, after, persistenceIds, Integer.MAX_VALUE);
+    }
+
+    private EventPage readPage(String entityType, EventOffset after, Predicate<String> persistenceIds, int maxEvents) {
         if (!system.settings().config().hasPath(EVENT_LOG_KEY)) {
             throw new IllegalStateException("Cannot read events by entity type, because " + EVENT_LOG_KEY + " is null");
         }
@@ -175,11 +186,11 @@ public final class CassandraStoreReader extends StoreReader {
             SecondsPage found = await(follower.nextReadableSeconds(next));
             for (long second : found.nonEmpty()) {
                 for (IndexEntry entry : await(log.loadIndexEntries(entityType, second, Slices.ALL))) {
-                    if (isAfter(entry, start)) {
+                    if (isAfter(entry, start) && persistenceIds.test(entry.persistenceId())) {
                         IndexedEventReader.Part write = await(log.loadEvents(store, entry, Long.MAX_VALUE));
                         events.addAll(write.events());
                         bytes += write.bytes();
-                        if (events.size() >= PAGE_EVENTS || bytes >= PAGE_BYTES || System.nanoTime() - endNanos >= 0) {
+                        if (events.size() >= maxEvents || bytes >= PAGE_BYTES || System.nanoTime() - endNanos >= 0) {
                             return new EventPage(
                                     dropAlreadyDelivered(start, events),
                                     entry.toEventOffset(store.identity(), entry.lastSequenceNr()),

@@ -5,6 +5,7 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.consumer.ConsumerShare.Position;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the {@link UnreadEvents} of a share. While the share stands still, it reads only new events. Thread safe. */
@@ -33,9 +34,9 @@ final class BacklogScanner {
                 last != null && last.offset().equals(offset) && last.layouts().equals(layouts)
                         ? last.unread()
                         : UnreadEvents.after(layout == null ? stored : layout.toLogOffset(stored));
-        UnreadEvents unread = known.scan(
-                after -> consumer.host().readEvents(consumer.typeName(), after),
-                id -> layouts.stream().anyMatch(possible -> possible.shareOf(id) == share));
+        Predicate<String> isInShare = id -> layouts.stream().anyMatch(possible -> possible.shareOf(id) == share);
+        UnreadEvents unread =
+                known.scan(after -> consumer.host().readEvents(consumer.typeName(), after, isInShare), isInShare);
         last = new Scan(offset, layouts, unread);
         return unread;
     }

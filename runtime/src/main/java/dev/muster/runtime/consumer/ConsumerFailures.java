@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionException;
 
 /** Converts exceptions thrown by a consumer's user code to text that can be logged and sent to another node. */
 final class ConsumerFailures {
-    static final String NO_CONSUMER = "this node was started without this consumer";
+
     static final String NO_ERASURE_HANDLER =
             "the consumer has handled erasures, but has no erasure handler on this node";
     private static final String NEWER_VALUE = "a newer release has stored a value in the component";
@@ -28,6 +28,6 @@ final class ConsumerFailures {
 
     /** Returns whether a node's release has caused a stall. Earlier versions of Muster report nothing but this text. */
     static boolean isCausedByRelease(String reason) {
-        return reason.contains(NEWER_VALUE) || reason.contains(NO_CONSUMER) || reason.contains(NO_ERASURE_HANDLER);
+        return reason.contains(NEWER_VALUE) || reason.contains(NO_ERASURE_HANDLER);
     }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** What consumers need from the node that runs them, which is a real node or a simulated one. */
@@ -84,8 +85,8 @@ interface ConsumerHost {
 
     DeletionHold deletionHoldOf(Class<?> entityClass);
 
-    /** Reads the next page of a type's events, without gaps or any other entries. May block. */
-    EventPage readEvents(String typeName, EventOffset after);
+    /** Reads the next page of a type's events, without gaps or any other entries. May skip unwanted ids, and block. */
+    EventPage readEvents(String typeName, EventOffset after, Predicate<String> isWanted);
 
     /** Returns whether an earlier version of Muster may have stalled a share of the type, without storing that. */
     default boolean mayInheritStall(String typeName) {

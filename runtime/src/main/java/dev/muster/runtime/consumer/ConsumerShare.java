@@ -492,7 +492,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
                     new Failure(
                             Phase.OPENING,
                             nextStall(
-                                    null, ConsumerFailures.NO_CONSUMER + "; register the same consumers on all nodes")),
+                                    null,
+                                    "this node was started without this consumer; register the same consumers on all nodes")),
                     BACKOFF);
             return;
         }

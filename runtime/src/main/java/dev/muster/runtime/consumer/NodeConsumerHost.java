@@ -8,6 +8,7 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
+import dev.muster.persistence.reading.SelectiveEventReader;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.reading.StoreReader.EventPage;
 import dev.muster.runtime.feature.NodeServices;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.function.Predicate;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.stream.Attributes;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -168,11 +170,12 @@ final class NodeConsumerHost implements ConsumerHost {
     }
 
     @Override
-    public EventPage readEvents(String typeName, EventOffset after) {
+    public EventPage readEvents(String typeName, EventOffset after, Predicate<String> isWanted) {
         if (!eventLogStalledFor().isZero()) {
             throw new IllegalStateException("the event log is stalled");
         }
-        EventPage page = eventLog instanceof ConsumerLog ? readStore(typeName, after) : readCustomLog(typeName, after);
+        EventPage page =
+                eventLog instanceof ConsumerLog ? readStore(typeName, after, isWanted) : readCustomLog(typeName, after);
         return new EventPage(
                 page.events().stream()
                         .filter(entry -> !entry.isGap() && isForConsumers(entry))
@@ -191,9 +194,11 @@ final class NodeConsumerHost implements ConsumerHost {
         }
     }
 
-    private EventPage readStore(String typeName, EventOffset after) {
+    private EventPage readStore(String typeName, EventOffset after, Predicate<String> isWanted) {
         try (StoreReader reader = NodeStore.open(node.system()).openReader()) {
-            return reader.readEvents(typeName, after);
+            return reader instanceof SelectiveEventReader selective
+                    ? selective.readEvents(typeName, after, isWanted)
+                    : reader.readEvents(typeName, after);
         }
     }
 

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * inspection share the next, so the load on the share and the store does not grow with their number. Thread safe.
  */
 final class ShareInspector {
-    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration REPORT_TIMEOUT = Duration.ofMillis(500);
+
+    /** An entity that is being erased serves nothing else meanwhile. A scan that takes longer counts as incomplete. */
+    private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(3);
 
     private final AttachedConsumer<?> consumer;
     private final ShareId shareId;
@@ -28,7 +31,7 @@ final class ShareInspector {
     @GuardedBy("this")
     private @Nullable CompletableFuture<Finding> next;
 
-    /** A share's report, and its unread events if it is held and has reported its position. */
+    /** A share's report, and its unread events if it is held and they could be found. */
     record Finding(StatusReport report, Optional<UnreadEvents> unread) {
         boolean isStriped() {
             return report.position()
@@ -118,6 +121,9 @@ final class ShareInspector {
         BacklogScanner known = scanner;
         BacklogScanner current = known == null ? new BacklogScanner(consumer, shareId.index()) : known;
         scanner = current;
-        return current.scan(report.position().get()).thenApply(unread -> new Finding(report, Optional.of(unread)));
+        return consumer.host()
+                .platform()
+                .orTimeout(current.scan(report.position().get()), SCAN_TIMEOUT)
+                .handle((unread, failure) -> new Finding(report, Optional.ofNullable(unread)));
     }
 }

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -181,7 +182,7 @@ final class SimulatedConsumerHost implements ConsumerHost {
     }
 
     @Override
-    public EventPage readEvents(String typeName, EventOffset after) {
+    public EventPage readEvents(String typeName, EventOffset after, Predicate<String> isWanted) {
         List<EntityEvent<Object>> events = eventLog
                 .elementsAfter(
                         new Selection(typeName, id -> true, false),

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.muster.runtime.consumer.ShareInspector.Finding;
 import dev.muster.sharding.foundation.codec.DeletionHold;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +13,6 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Checks a deletion of events against all consumers of an entity type (ADR 95). Thread safe. */
 final class TypeReaders implements DeletionHold.Readers {
-    /** An entity that is being erased serves nothing else meanwhile. */
-    private static final Duration TIME_LIMIT = Duration.ofSeconds(4);
 
     private final ConsumerHost host;
     private final List<AttachedConsumer<?>> consumers;
@@ -46,7 +43,7 @@ final class TypeReaders implements DeletionHold.Readers {
 
     private CompletableFuture<Optional<String>> check(AttachedConsumer<?> consumer, String persistenceId, long toNr) {
         String subject = "the consumer [" + consumer.name() + "] ";
-        CompletableFuture<Optional<String>> reason = inspect(consumer, ShareLayout.STRIPES.shareOf(persistenceId))
+        return inspect(consumer, ShareLayout.STRIPES.shareOf(persistenceId))
                 .thenCompose(finding -> finding.isStriped() || finding.needs(persistenceId, toNr)
                         ? completedFuture(finding)
                         : inspect(consumer, ShareLayout.RANGES.shareOf(persistenceId)))
@@ -54,10 +51,6 @@ final class TypeReaders implements DeletionHold.Readers {
                         ? Optional.of(subject + "was stalled by a release before it could read the events, and "
                                 + describe(finding.report()))
                         : Optional.empty());
-        return host.platform()
-                .orTimeout(reason, TIME_LIMIT)
-                .exceptionally(failure -> Optional.of(
-                        subject + "could not be checked for unread events: " + ConsumerFailures.describe(failure)));
     }
 
     /** Omits the share's failure, which names other entities, because the text also reaches callers. */

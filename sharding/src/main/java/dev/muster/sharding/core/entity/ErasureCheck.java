@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.foundation.codec.DeletionHold;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +32,9 @@ final class ErasureCheck {
     /** Returns true if the erasure may start at once. Otherwise the entity will receive a {@link Verdict}. */
     boolean tryPassNow() {
         CompletableFuture<Optional<String>> answer = ask();
-        if (answer.isDone() && answer.join().isEmpty()) {
+        if (answer.isDone()
+                && !answer.isCompletedExceptionally()
+                && answer.join().isEmpty()) {
             return true;
         }
         continueAfter(answer);
@@ -42,16 +45,25 @@ final class ErasureCheck {
         return mailbox.deletionHold().checkErasure(mailbox.entityId());
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The answer never fails.
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback handles the failure.
     private void continueAfter(CompletableFuture<Optional<String>> answer) {
-        answer.thenAccept(reason -> mailbox.tell(asStep(() -> onAnswer(reason))));
+        answer.whenComplete((reason, failure) -> mailbox.tell(asStep(() -> {
+            if (failure == null) {
+                onAnswer(reason, reason.isPresent() && keepsResult());
+            } else {
+                // An outage is not a hold. If the turn ended, later asks would pass the erasure, and then be erased.
+                onAnswer(DeletionHold.reasonOf(failure), true);
+            }
+        })));
     }
 
-    private void onAnswer(Optional<String> reason) {
-        if (reason.isPresent()
-                && turn.unrepeatableRequest() != null
-                && !mailbox.shard().isStopping()
-                && mailbox.platform().nanoTime() - startNanos < MAX_WAIT_IN_TURN.toNanos()) {
+    private boolean keepsResult() {
+        return turn.unrepeatableRequest() != null
+                && mailbox.platform().nanoTime() - startNanos < MAX_WAIT_IN_TURN.toNanos();
+    }
+
+    private void onAnswer(Optional<String> reason, boolean waitsInTurn) {
+        if (waitsInTurn && !mailbox.shard().isStopping()) {
             mailbox.tellAfter(RETRY_DELAY, asStep(() -> continueAfter(ask())));
         } else {
             mailbox.tell(new Verdict(turn, reason));

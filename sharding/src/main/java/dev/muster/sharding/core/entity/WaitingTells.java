@@ -9,7 +9,6 @@ import dev.muster.sharding.foundation.request.WaitingTellCharge;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -182,8 +181,9 @@ final class WaitingTells {
         if (held.isEmpty()) {
             erasureCheck = null;
         } else if (message == this && erasureCheck != null && !erasureCheck.getNow(true)) {
-            erasureCheck =
-                    mailbox.deletionHold().checkErasure(mailbox.entityId()).thenApply(Optional::isEmpty);
+            erasureCheck = mailbox.deletionHold()
+                    .checkErasure(mailbox.entityId())
+                    .handle((toWait, failure) -> failure == null && toWait.isEmpty());
         }
         if (isReleasing || held.isEmpty() || !isRetryDue()) {
             return;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the entities of one type from deleting events that a release has kept a consumer from reading, and lists the
- * erasures that wait for that reason on this node (ADR 95). Its futures never fail. Thread safe.
+ * erasures that wait for that reason on this node (ADR 95). Thread safe.
  */
 public final class DeletionHold {
     /** An erasure that has not been tried for this long was given up by its caller, or has moved to another node. */
@@ -32,7 +32,7 @@ public final class DeletionHold {
 
     /** The consumers of an entity type, and the clock of their node. */
     public interface Readers extends InstantSource {
-        /** Returns why an entity must keep events up to a sequence number, if so. Must complete within seconds. */
+        /** Returns why an entity must keep events up to a sequence number, if so. Fails if the store does. */
         CompletableFuture<Optional<String>> findReasonToKeep(String entityId, long toSequenceNr);
     }
 
@@ -46,25 +46,33 @@ public final class DeletionHold {
         readers = ofType;
     }
 
-    /** Returns why the events up to a sequence number must not be deleted now, or empty if they may be. */
+    /** Returns why the events up to a sequence number must not be deleted now, or empty if they may be. Never fails. */
     public CompletableFuture<Optional<String>> checkDeletion(String entityId, long toSequenceNr) {
         Readers current = readers;
-        return current == null
-                ? ALLOWED
-                : ALLOWED.thenCompose(start -> current.findReasonToKeep(entityId, toSequenceNr))
-                        .exceptionally(failure -> Optional.of("its consumers could not be checked: " + failure));
+        return current == null ? ALLOWED : ask(current, entityId, toSequenceNr).exceptionally(DeletionHold::reasonOf);
     }
 
-    /** Is like {@link #checkDeletion} for all events. It lists an erasure that has to wait, and allows a forced one. */
+    private static CompletableFuture<Optional<String>> ask(Readers current, String entityId, long toSequenceNr) {
+        return ALLOWED.thenCompose(start -> current.findReasonToKeep(entityId, toSequenceNr));
+    }
+
+    /** Returns the reason to wait after a check has failed. */
+    public static Optional<String> reasonOf(Throwable failure) {
+        return Optional.of("its consumers could not be checked: " + failure);
+    }
+
+    /**
+     * Is like {@link #checkDeletion} for all events, but fails if the consumers cannot be checked. It lists an erasure that
+     * has to wait, and allows a forced one.
+     */
     public CompletableFuture<Optional<String>> checkErasure(String entityId) {
         Readers current = readers;
         if (current == null || isForced(entityId)) {
             return ALLOWED;
         }
-        return checkDeletion(entityId, Long.MAX_VALUE).thenApply(reason -> {
-            reason.ifPresent(text -> recordAttempt(entityId, text, current.instant()));
-            return reason;
-        });
+        return ask(current, entityId, Long.MAX_VALUE)
+                .whenComplete((reason, failure) -> (failure == null ? reason : reasonOf(failure))
+                        .ifPresent(text -> recordAttempt(entityId, text, current.instant())));
     }
 
     public void onErasureStarted(String entityId) {

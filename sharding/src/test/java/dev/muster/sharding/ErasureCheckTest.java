@@ -1,0 +1,54 @@
+package dev.muster.sharding;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.sharding.foundation.codec.DeletionHold;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class ErasureCheckTest {
+    @RegisterExtension
+    final ProgrammableCluster cluster = ProgrammableCluster.start(TestNode.PATIENT);
+
+    @Test
+    void no_ask_passes_an_erasure_whose_consumers_cannot_be_checked() {
+        cluster.entity("cart").await(new Programmable.Note("before"));
+        failChecksUntil(cluster.kit().now().plusSeconds(3));
+
+        cluster.entity("cart").tell(Programmable.run(self -> self.forget().thenDone()));
+        cluster.entity("cart").await(new Programmable.Note("after"));
+        cluster.kit().advance(Duration.ofMinutes(1));
+
+        assertThat(cluster.notes("cart")).containsExactly("after");
+    }
+
+    private void failChecksUntil(Instant end) {
+        DeletionHold.Readers readers = new DeletionHold.Readers() {
+            @Override
+            public Instant instant() {
+                return cluster.kit().now();
+            }
+
+            @Override
+            public CompletableFuture<Optional<String>> findReasonToKeep(String entityId, long toSequenceNr) {
+                return instant().isBefore(end)
+                        ? failedFuture(new IOException("the store is down"))
+                        : completedFuture(Optional.empty());
+            }
+        };
+        cluster.kit()
+                .cluster()
+                .runningNodes()
+                .forEach(node -> node.typeContextOf(Programmable.class)
+                        .rollout()
+                        .deletionHold()
+                        .setReaders(readers));
+    }
+}
