@@ -47,7 +47,8 @@ public final class ClusterFormation {
      * @param settings the source of contact points, the quorum and the timeouts
      * @param admission a check that runs before this node joins a cluster through the given members. The node joins
      *     when the returned stage completes normally, and does not join if the stage fails or never completes. The
-     *     function is called on a thread of the actor system and must not block
+     *     function is called on a thread of the actor system and must not block. It also runs before this node yields
+     *     to an older cluster
      * @return a handle for observing the progress
      * @throws IllegalStateException if {@code system} does not use Muster's SWIM failure detector, which formation
      *     needs to find other nodes
@@ -76,7 +77,8 @@ public final class ClusterFormation {
      * @param settings the source of contact points, the quorum and the timeouts
      * @param admission a check that runs before this node joins a cluster through the given members. The node joins
      *     when the returned stage completes normally, and does not join if the stage fails or never completes. The
-     *     function is called on a thread of the actor system and must not block
+     *     function is called on a thread of the actor system and must not block. It also runs before this node yields
+     *     to an older cluster
      * @param witness the store that all nodes of the cluster share
      * @return a handle for observing the progress
      * @throws IllegalStateException if {@code system} does not use Muster's SWIM failure detector, which formation

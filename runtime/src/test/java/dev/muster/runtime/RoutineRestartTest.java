@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,11 +17,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What a node may host when it starts beside a running cluster that has no store. */
 @Tag("real-time")
@@ -99,6 +104,27 @@ class RoutineRestartTest {
         assertThat(hosts).isCompletedWithValue(Set.of("staying"));
     }
 
+    @Test
+    void exactly_one_of_two_clusters_yields_when_they_meet(@TempDir Path folder) throws IOException {
+        Path contacts = folder.resolve("contacts");
+        Node first = start("first", 0);
+        Files.writeString(contacts, first.self().node().address());
+        Node member =
+                builder("member", 0).discoverByFile(contacts).initialNodes(1).start();
+        nodes.add(member);
+        first.close();
+        Node other = start("other", 0);
+
+        Files.writeString(contacts, other.self().node().address());
+
+        await().atMost(PATIENCE)
+                .until(() -> Stream.of(member, other)
+                        .anyMatch(node -> node.system().whenTerminated().isCompleted()));
+        assertThat(List.of(member, other))
+                .filteredOn(node -> node.readiness().faults().isEmpty())
+                .hasSize(1);
+    }
+
     private Set<String> findHosts() {
         return IntStream.range(0, 100)
                 .mapToObj(id -> nodes.get(0)
@@ -110,15 +136,17 @@ class RoutineRestartTest {
     }
 
     private Node start(String name, int port, String... seeds) {
-        Node node = Node.named("seats")
+        Node node = builder(name, port).seeds(seeds).start();
+        nodes.add(node);
+        return node;
+    }
+
+    private static Node.Builder builder(String name, int port) {
+        return Node.named("seats")
                 .profile(Profile.LAN)
                 .host("127.0.0.1")
                 .port(port)
-                .seeds(seeds)
                 .shards(16)
-                .entity(Seat.class, () -> new Seat(name))
-                .start();
-        nodes.add(node);
-        return node;
+                .entity(Seat.class, () -> new Seat(name));
     }
 }

@@ -77,6 +77,9 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     private record AdmissionGranted(FormationOutput.Join join) implements Command {}
 
+    private record ClusterChecked(
+            FormationOutput.CheckCluster check, @Nullable Throwable failure) implements Command {}
+
     private record AdmissionDenied(Throwable failure) implements Command {}
 
     private record PredecessorChecked(NodeId node, boolean hasExited) implements Command {}
@@ -161,6 +164,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                 .onMessage(LookupSucceeded.class, lookupSucceeded -> onLookupSucceeded(lookupSucceeded.result()))
                 .onMessage(LookupFailed.class, lookupFailed -> finishLookup(lookupFailed.reason()))
                 .onMessage(AdmissionGranted.class, granted -> onAdmissionGranted(granted.join()))
+                .onMessage(ClusterChecked.class, this::onClusterChecked)
                 .onMessage(AdmissionDenied.class, this::onAdmissionDenied)
                 .onMessage(
                         PredecessorChecked.class,
@@ -343,16 +347,16 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
         join = output;
         getContext()
                 .pipeToSelf(
-                        requestAdmission(output),
+                        requestAdmission(output.members()),
                         (admitted, failure) ->
                                 failure == null ? new AdmissionGranted(output) : new AdmissionDenied(failure));
     }
 
     /** Calls the user's admission function. If it throws, only this admission is denied and the actor keeps running. */
-    private CompletionStage<?> requestAdmission(FormationOutput.Join output) {
+    private CompletionStage<?> requestAdmission(List<NodeId> through) {
         try {
             // The extra stage wraps every failure in a CompletionException.
-            return dependencies.admission().apply(output.members()).thenRun(() -> {});
+            return dependencies.admission().apply(through).thenRun(() -> {});
         } catch (RuntimeException failure) {
             return CompletableFuture.failedStage(failure);
         }
@@ -382,6 +386,28 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                         "This node does not join the cluster because the admission check failed: {}",
                         describeFailure(denied.failure()));
         return this;
+    }
+
+    @Override
+    public void checkCluster(FormationOutput.CheckCluster output) {
+        getContext()
+                .pipeToSelf(
+                        requestAdmission(output.members()), (admitted, failure) -> new ClusterChecked(output, failure));
+    }
+
+    /** A failed check is repeated, because the other cluster may not have answered, or may change its release. */
+    private Behavior<Command> onClusterChecked(ClusterChecked checked) {
+        if (checked.failure() == null) {
+            protocol.onClusterJoinable(checked.check().clusterId());
+        } else {
+            checked.check().members().stream()
+                    .findFirst()
+                    .ifPresent(member -> dependencies
+                            .status()
+                            .strangerLog()
+                            .warnOnce(member.contactPoint(), describeFailure(checked.failure())));
+        }
+        return execute(protocol.tick(nowNanos()));
     }
 
     @Override

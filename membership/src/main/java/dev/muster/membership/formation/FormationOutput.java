@@ -18,6 +18,8 @@ public sealed interface FormationOutput {
             handler.advertise(output);
         } else if (this instanceof Dissolve output) {
             handler.dissolve(output);
+        } else if (this instanceof CheckCluster output) {
+            handler.checkCluster(output);
         } else if (this instanceof ReportStatus output) {
             handler.reportStatus(output);
         } else if (this instanceof ReadRecord output) {
@@ -52,6 +54,9 @@ public sealed interface FormationOutput {
     /** Makes this node stop acting as a member immediately and leave permanently. The reason is meant for operators. */
     record Dissolve(String reason) implements FormationOutput {}
 
+    /** Checks whether this member could join another cluster through the given nodes, before it yields to it. */
+    record CheckCluster(long clusterId, List<NodeId> members) implements FormationOutput {}
+
     /** Reports a change of the status text for operators. The text is empty if there is nothing to report. */
     record ReportStatus(String text) implements FormationOutput {}
 
@@ -80,6 +85,8 @@ public sealed interface FormationOutput {
         void advertise(Advertise output);
 
         void dissolve(Dissolve output);
+
+        void checkCluster(CheckCluster output);
 
         void reportStatus(ReportStatus output);
 

@@ -153,6 +153,11 @@ public final class FormationProtocol {
         recordArbiter.onClusterRecorded();
     }
 
+    /** Notes that a {@link FormationOutput.CheckCluster} has passed. That takes effect with the next input. */
+    public void onClusterJoinable(long clusterId) {
+        voteArbiter.onClusterJoinable(clusterId);
+    }
+
     /** Handles the proof that a {@link FormationOutput.CheckPredecessor} has found. */
     public List<FormationOutput> onPredecessorExited(long nowNanos, NodeId node) {
         admissionCheck.onPredecessorExited(nowNanos, node);
@@ -455,6 +460,8 @@ public final class FormationProtocol {
         Ruling ruling = arbiterOfTarget().ruleOnMember(nowNanos, target.clusterId(), members);
         if (ruling.rejection() != null && !isLeaving) {
             dissolve(ruling.rejection(), outputs);
+        } else {
+            voteArbiter.checkOlderClusterIfDue(nowNanos, outputs);
         }
     }
 

@@ -26,6 +26,8 @@ final class VoteArbiter implements Arbiter {
 
     private long olderClusterId;
     private long yieldAtNanos;
+    private long joinableClusterId;
+    private long nextCheckNanos;
 
     VoteArbiter(FormationContext context, FormationView view, RecordArbiter record, boolean usesRecord) {
         this.context = context;
@@ -80,9 +82,11 @@ final class VoteArbiter implements Arbiter {
         long older = findOlderCluster(clusterId, members);
         if (older != olderClusterId) {
             olderClusterId = older;
+            nextCheckNanos = nowNanos;
             yieldAtNanos = nowNanos + context.settings().stableFor().toNanos();
         }
-        boolean mayYield = (defersToRecord || !record.isAvailable()) && !context.disables(FormationRule.YOUNGER_ENDS);
+        boolean mayYield = (defersToRecord || (!record.isAvailable() && older == joinableClusterId))
+                && !context.disables(FormationRule.YOUNGER_ENDS);
         if (older == 0 || nowNanos - yieldAtNanos < 0 || !mayYield) {
             return Ruling.ACCEPTED;
         }
@@ -105,6 +109,18 @@ final class VoteArbiter implements Arbiter {
                 .filter(peer -> peer.lease() == AdvertisedState.LeaseStatus.VALID)
                 .map(AdvertisedState::clusterId)
                 .orElse(ClusterIds.isOlder(oldest, clusterId) ? oldest : 0);
+    }
+
+    /** Requests the join handshake with the older cluster. One that would refuse this node is a stranger. */
+    void checkOlderClusterIfDue(long nowNanos, List<FormationOutput> outputs) {
+        if (olderClusterId != 0 && olderClusterId != joinableClusterId && nowNanos - nextCheckNanos >= 0) {
+            nextCheckNanos = nowNanos + context.settings().attemptTimeout().toNanos();
+            outputs.add(new FormationOutput.CheckCluster(olderClusterId, view.joinNodesOf(olderClusterId)));
+        }
+    }
+
+    void onClusterJoinable(long clusterId) {
+        joinableClusterId = clusterId;
     }
 
     void forgetOlderCluster() {

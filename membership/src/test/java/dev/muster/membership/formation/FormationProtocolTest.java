@@ -310,6 +310,7 @@ class FormationProtocolTest {
 
     @Test
     void a_member_shuts_down_after_seeing_an_older_cluster_for_the_stability_period() {
+        node.onClusterJoinable(8);
         peers(B, AdvertisedState.member(9));
         members(2);
         peers(B, AdvertisedState.member(9), C, AdvertisedState.member(8));
@@ -326,6 +327,7 @@ class FormationProtocolTest {
 
     @Test
     void a_member_stays_if_the_other_cluster_is_younger_has_no_lease_or_is_seen_only_briefly() {
+        node.onClusterJoinable(8);
         peers(B, AdvertisedState.member(9));
         members(2);
 
@@ -350,6 +352,12 @@ class FormationProtocolTest {
 
         peers(B, AdvertisedState.member(8));
         advance(1_100);
+        assertThat(kinds())
+                .as("until the handshake has passed")
+                .contains("CheckCluster")
+                .doesNotContain("Dissolve");
+        node.onClusterJoinable(8);
+        outputs.addAll(node.tick(now()));
 
         assertThat(kinds()).contains("Dissolve");
         assertThat(node.statusText()).contains("found the older cluster 8", "muster.seeds");
@@ -359,6 +367,7 @@ class FormationProtocolTest {
     void a_cluster_without_a_store_ignores_an_older_one_that_has_a_store() {
         formAlone();
 
+        node.onClusterJoinable(8);
         peers(B, AdvertisedState.member(8).withStore(5, true));
         advance(600_000);
 

@@ -259,6 +259,9 @@ public final class ClusterJoiner {
 
     /** Completes when this node may join through the members, and fails if one is a stranger or is incompatible. */
     private CompletionStage<?> admit(List<NodeId> members) {
+        if (isFinished) { // This member has met an older cluster.
+            return forAll(members, handshake::checkJoinable);
+        }
         // In this order, because the version of a stranger does not matter.
         return awaitResponses(members)
                 .thenCompose(unused -> forAll(members, handshake::checkVersion))

@@ -78,10 +78,7 @@ final class JoinHandshake {
         if (responded.contains(contact) || strangers.containsKey(contact)) {
             return CompletableFuture.completedFuture(null);
         }
-        CompletableFuture<@Nullable Void> answered = Patterns.ask(
-                        system.actorSelection(addressOf(contact) + "/system/" + HelloActor.NAME),
-                        request,
-                        RESPONSE_TIMEOUT)
+        CompletableFuture<@Nullable Void> answered = requestHello(contact)
                 .<Void>handle((response, failure) -> {
                     onResponse(contact, response);
                     return null;
@@ -103,6 +100,27 @@ final class JoinHandshake {
                         new StartFailure(UpgradeGuard.describeTooOld("member " + member.contactPoint())));
             }
         });
+    }
+
+    /** Fails unless this node could join through a member. Unlike the other checks, it leaves no trace. */
+    CompletionStage<Void> checkJoinable(NodeId member) {
+        String address = member.contactPoint().toString();
+        return requestHello(member).thenAccept(response -> {
+            if (!(response instanceof Hello.Response remote)) {
+                throw new IllegalStateException("this node cannot read its answer");
+            }
+            JoinCompatibility.findOtherCluster(address, localResponse, remote, journalVerifier.remedy())
+                    .or(() -> JoinCompatibility.findIncompatibility(
+                            address, localResponse, remote, journalVerifier.remedy()))
+                    .ifPresent(reason -> {
+                        throw new IllegalStateException(reason);
+                    });
+        });
+    }
+
+    private CompletionStage<Object> requestHello(NodeId contact) {
+        return Patterns.ask(
+                system.actorSelection(addressOf(contact) + "/system/" + HelloActor.NAME), request, RESPONSE_TIMEOUT);
     }
 
     private Address addressOf(NodeId contact) {

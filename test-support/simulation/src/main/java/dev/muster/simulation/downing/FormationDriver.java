@@ -214,6 +214,11 @@ final class FormationDriver implements FormationOutput.Handler {
     }
 
     @Override
+    public void checkCluster(FormationOutput.CheckCluster output) {
+        protocol.onClusterJoinable(output.clusterId());
+    }
+
+    @Override
     public void dissolve(FormationOutput.Dissolve output) {
         if (world.exitChecker != null) {
             world.exitChecker.checkExit(node, output.reason());

@@ -333,6 +333,11 @@ final class SimulatedFormationNode implements FormationOutput.Handler {
     }
 
     @Override
+    public void checkCluster(FormationOutput.CheckCluster output) {
+        protocol.onClusterJoinable(output.clusterId());
+    }
+
+    @Override
     public void dissolve(FormationOutput.Dissolve output) {
         world.countClusterAbandonment();
         host.crashAndScheduleRestart(world.restartDelayNanos(random));
