@@ -159,6 +159,28 @@ class BackPressureTest {
         cluster.awaitNotes("paying", "first", "charge 1", "charge 2", "charge 3");
     }
 
+    @Test
+    void a_throttled_message_whose_handler_starts_outside_work_runs_once() {
+        AtomicInteger charges = new AtomicInteger();
+        cluster.run(
+                "flooded",
+                self -> self.send("dead", Collections.nCopies(4 * OUTBOX_LIMIT, unanswerable()))
+                        .thenDone());
+        Run pay = run(self -> {
+            self.pipe(new CompletableFuture<String>(), Note::new);
+            return self.note("charge " + charges.incrementAndGet())
+                    .thenSend(self.other("dead"), new Note(""))
+                    .thenDone();
+        });
+
+        cluster.run(
+                "payer", self -> self.send("flooded", List.of(pay, pay, pay)).thenDone());
+        cluster.kit().advance(Duration.ofMillis(500));
+
+        assertThat(charges).hasValue(1);
+        cluster.awaitNotes("flooded", "charge 1", "charge 2", "charge 3");
+    }
+
     /** Fills an outbox. Only the first message can ever be delivered, and its delivery makes room for one more. */
     private void fill(String id, Run first) {
         cluster.run(

@@ -189,7 +189,7 @@ public final class DeliveryTracker {
      * this also runs the reply function, but only after every check that could still prevent the write.
      *
      * @param isFromCaller whether the input is an ask or a tell, which are subject to back-pressure
-     * @param unrepeatableRequest the class of that ask or tell if its handler must not run again, and otherwise null
+     * @param unrepeatableRequest the class of the request if its handler must not run again, and otherwise null
      * @param trace the trace context to store with new messages and reminders
      * @param applyEvents computes the next state; it runs after those checks, because it may change the state in place
      * @throws WriteAbortedException if the reply function fails or the write exceeds a limit
@@ -303,12 +303,19 @@ public final class DeliveryTracker {
     }
 
     /**
-     * Returns why an ask or a tell has to wait before its handler, or null. The write of a handler that has started
+     * Returns why a request has to wait before its handler, or null. The write of a handler that has started
      * outside work may exceed the outbox's limit, so back-pressure applies to the next request of its class instead.
      */
-    public @Nullable WriteBlockedException checkBackPressure(Class<?> requestType) {
+    public @Nullable WriteBlockedException checkBackPressure(
+            Class<?> requestType, boolean isFromCaller, EntityBehavior behavior) {
         Outbox outbox = overflowingRequests != null && overflowingRequests.contains(requestType) ? outbox() : null;
-        return outbox == null || outbox.hasRoomFor(List.of()) ? null : fullOutbox(outbox, List.of());
+        return outbox == null
+                        || (isFromCaller
+                                ? outbox.hasRoomFor(List.of())
+                                : outbox.acceptsOverflow(
+                                        List.of(), behavior.environment().now().toEpochMilli()))
+                ? null
+                : fullOutbox(outbox, List.of());
     }
 
     private static WriteBlockedException fullOutbox(Outbox outbox, List<OutgoingMessage> messages) {

@@ -58,7 +58,8 @@ final class ErasureCheck {
     }
 
     private boolean keepsResult() {
-        return turn.unrepeatableRequest() != null
+        return turn.isFromCaller()
+                && turn.unrepeatableRequest() != null
                 && mailbox.platform().nanoTime() - startNanos < MAX_WAIT_IN_TURN.toNanos();
     }
 

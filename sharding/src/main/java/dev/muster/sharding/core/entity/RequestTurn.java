@@ -77,7 +77,7 @@ public final class RequestTurn extends Turn {
     @Override
     @Nullable
     Class<?> unrepeatableRequest() {
-        return hasActedOutside && isFromCaller() ? requestType : null;
+        return isRepeatable() ? null : requestType;
     }
 
     @Override
@@ -120,8 +120,10 @@ public final class RequestTurn extends Turn {
     /** Runs the handler of the decoded request, and performs its outputs. */
     void handle(Object request) {
         DeliveryTracker tracker = instance().trackerIfPresent();
-        WriteBlockedException blocked =
-                tracker != null && isFromCaller() ? tracker.checkBackPressure(requestType) : null;
+        WriteBlockedException blocked = tracker == null
+                ? null
+                : tracker.checkBackPressure(
+                        requestType, isFromCaller(), instance().behavior());
         if (blocked != null) {
             block(blocked);
             return;
