@@ -129,6 +129,7 @@ public final class NodeConfig {
                 .resolve();
         Config config = ShardingConfig.withLeavePhase(
                 withConnectionRecovery(hasDefaultPace(unpaced) ? ClusterPace.slowDown(unpaced) : unpaced));
+        config = withHandOffTimeout(config);
         return DirectConnections.areDirect(config)
                 ? config
                 : withRoles(config, List.of(DirectConnections.BEHIND_PROXY_ROLE));
@@ -150,6 +151,15 @@ public final class NodeConfig {
             }
         }
         return ConfigFactory.parseMap(values).withFallback(config);
+    }
+
+    /** Keeps Pekko from stopping a shard by force while a leave still has time for it. */
+    private static Config withHandOffTimeout(Config config) {
+        String key = "pekko.cluster.sharding.handoff-timeout";
+        Duration needed = ShardingConfig.leaveBudget(config).plusSeconds(10);
+        return isDefault(config, key) && needed.compareTo(config.getDuration(key)) > 0
+                ? config.withValue(key, ConfigValueFactory.fromAnyRef(formatMillis(needed)))
+                : config;
     }
 
     /** Returns whether a value of the built configuration is one that the application cannot override. */

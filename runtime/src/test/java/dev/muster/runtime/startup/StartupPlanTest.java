@@ -219,6 +219,14 @@ class StartupPlanTest {
                 .contains(key, consequence);
     }
 
+    @Test
+    void a_longer_leave_raises_the_hand_off_timeout() {
+        Config config = plan("pekko.coordinated-shutdown.phases.muster-leave.timeout", "120s")
+                .config();
+
+        assertThat(config.getDuration("pekko.cluster.sharding.handoff-timeout")).hasSeconds(130);
+    }
+
     private static StartupPlan plan(String key, String value) {
         return StartupPlan.create(Map.of("muster.cluster-name", "demo", key, value), null, null, List.of());
     }
