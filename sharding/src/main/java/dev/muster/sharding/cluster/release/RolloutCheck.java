@@ -115,7 +115,7 @@ public final class RolloutCheck {
             EntitySchema previous = previousSchemas.get(protocol.name());
             if (previous != null && protocol.isDurable()) {
                 String remedy = protocol.process() == null
-                        ? "give the state the next @Wire(version = ...)"
+                        ? "give the state the next @Wire(version = ...), and keep the component out of the earlier version"
                         : "leave the component empty until the previous release can no longer return";
                 findCarried(protocol, protocol.schema(), previous)
                         .forEach(added ->
