@@ -3,20 +3,24 @@ package dev.muster.sharding.bridge;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.foundation.codec.DeletionHold;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import java.time.Duration;
 import java.util.Objects;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /** Gives consumers the release state of a node's entity types. */
 public final class ConsumedTypes {
+    /** The shares of the last old node have started elsewhere by then. */
+    private static final Duration AFTER_ROLLOUT = Duration.ofMinutes(1);
+
     private ConsumedTypes() {}
 
     public static DeletionHold deletionHoldOf(ClassicActorSystemProvider system, String typeName) {
         return ProtocolRegistry.of(system).rollout(typeName).deletionHold();
     }
 
-    /** Returns whether this node has taken part in a rollout that replaces another schema of the type with its own. */
+    /** Returns whether a rollout is replacing the type's schema with that of this node, or has just done so. */
     public static boolean hasReplacedSchema(ClassicActorSystemProvider system, String typeName) {
-        return ProtocolRegistry.of(system).rollout(typeName).hasReplacedSchema();
+        return ProtocolRegistry.of(system).rollout(typeName).hasReplacedSchemaWithin(AFTER_ROLLOUT);
     }
 
     /** Decodes the stored state of a durable entity of a registered type. */

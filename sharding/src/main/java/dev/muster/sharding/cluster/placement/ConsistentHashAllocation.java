@@ -272,7 +272,8 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
 
     private List<String> stallingHosts(List<PlacementMember> peers, Set<String> registered) {
         return ShareHosts.mayStallHere(typeName, protocols)
-                ? ShareHosts.hostsToLeave(hostAndPort(cluster.selfAddress()), peers, eligibleHosts(peers, registered))
+                ? ShareHosts.hostsToLeave(
+                        cluster.selfMember(), cluster.state().getMembers(), eligibleHosts(peers, registered))
                 : List.of();
     }
 

@@ -1,10 +1,12 @@
 package dev.muster.sharding.cluster.placement;
 
-import dev.muster.sharding.cluster.placement.PlacementMember.Eligibility;
+import dev.muster.sharding.cluster.release.ReleaseRoles;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import java.util.List;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.cluster.Member;
 
-/** Moves the shares of consumers to the latest release, if the coordinator's older one would stall them (ADR 95). */
+/** Moves the shares of consumers to another release, if that of the coordinator would stall them (ADR 95). */
 final class ShareHosts {
     private static final String SHARE_TYPE = "muster-consumer";
 
@@ -17,12 +19,13 @@ final class ShareHosts {
                         .anyMatch(type -> registry.rollout(type.name()).mayStallConsumers());
     }
 
-    /** Returns the outdated hosts, if the coordinator's is among them and one of the usable hosts is not. */
-    static List<String> hostsToLeave(String coordinator, List<PlacementMember> peers, List<String> usable) {
-        List<String> outdated = peers.stream()
-                .filter(peer -> peer.eligibility() == Eligibility.OUTDATED)
-                .map(PlacementMember::address)
+    /** Returns the hosts that run the coordinator's release, if one of the usable hosts does not. */
+    static List<String> hostsToLeave(Member coordinator, Iterable<Member> members, List<String> usable) {
+        List<String> stalling = StreamSupport.stream(members.spliterator(), false)
+                .filter(member -> ReleaseRoles.protocolHash(member.getRoles())
+                        .equals(ReleaseRoles.protocolHash(coordinator.getRoles())))
+                .map(member -> ConsistentHashAllocation.hostAndPort(member.address()))
                 .toList();
-        return outdated.contains(coordinator) && !outdated.containsAll(usable) ? outdated : List.of();
+        return stalling.containsAll(usable) ? List.of() : stalling;
     }
 }

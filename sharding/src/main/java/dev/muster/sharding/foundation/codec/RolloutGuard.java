@@ -6,6 +6,7 @@ import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.foundation.schema.WriteRisks;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,7 +31,7 @@ public final class RolloutGuard {
     private final CompletableFuture<Void> firstCall = new CompletableFuture<>();
     private volatile State state = NO_ROLLOUT;
     private volatile boolean hasOtherMembers;
-    private volatile boolean hasReplacedSchema;
+    private volatile @Nullable Long schemaReplacedNanos;
     private volatile List<OtherRelease> otherReleases = List.of();
     private volatile ComponentHistory history = ComponentHistory.EMPTY;
 
@@ -81,9 +82,13 @@ public final class RolloutGuard {
         return deletionHold;
     }
 
-    /** Returns whether this node has ever had a {@link #readerSchema}. */
-    public boolean hasReplacedSchema() {
-        return hasReplacedSchema;
+    /** Returns whether this node has had a {@link #readerSchema} within the given real time. */
+    public boolean hasReplacedSchemaWithin(Duration age) {
+        if (readerSchema() != null) {
+            return true;
+        }
+        Long endNanos = schemaReplacedNanos;
+        return endNanos != null && System.nanoTime() - endNanos < age.toNanos();
     }
 
     public NarrowerReaders narrowerReaders() {
@@ -351,9 +356,9 @@ public final class RolloutGuard {
      * @param readerSchema the schema that must be able to read stored data; null for this release's own schema
      */
     public void update(@Nullable EntitySchema readerSchema, boolean isInProgress) {
-        state = new State(readerSchema, isInProgress || readerSchema != null);
-        if (readerSchema != null) {
-            hasReplacedSchema = true;
+        if (readerSchema() != null) {
+            schemaReplacedNanos = System.nanoTime();
         }
+        state = new State(readerSchema, isInProgress || readerSchema != null);
     }
 }
