@@ -489,6 +489,9 @@ public final class SimulatedCluster implements AutoCloseable {
     /** Stops all nodes without running any more application code. */
     @Override
     public void close() {
+        scheduler
+                .storeOutage()
+                .watch(() -> false); // The scheduler outlives this cluster, and must not keep its classes.
         if (!isClosed) {
             runningNodes().forEach(SimulatedNode::stop);
             replacedNodes().forEach(SimulatedNode::stop);
