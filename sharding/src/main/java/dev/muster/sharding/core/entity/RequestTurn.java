@@ -77,7 +77,7 @@ public final class RequestTurn extends Turn {
     @Override
     @Nullable
     Class<?> unrepeatableRequest() {
-        return isRepeatable() ? null : requestType;
+        return hasActedOutside ? requestType : null;
     }
 
     @Override

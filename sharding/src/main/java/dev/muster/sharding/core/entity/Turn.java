@@ -167,7 +167,7 @@ public class Turn {
     /** Throws {@link WriteBlockedException} if the input itself keeps the entity from being erased now. */
     void requireErasable() {}
 
-    /** Returns the class of a request whose handler may have started outside work, and otherwise null. */
+    /** Returns the class of a request whose handler has started outside work, and otherwise null. */
     @Nullable
     Class<?> unrepeatableRequest() {
         return null;
