@@ -495,6 +495,10 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
                                     null,
                                     "this node was started without this consumer; register the same consumers on all nodes")),
                     BACKOFF);
+            if (!state().offset()
+                    .equals(EventOffset.START.text())) { // A consumer that is only being added has no claim.
+                hold();
+            }
             return;
         }
         if (election == null) {
