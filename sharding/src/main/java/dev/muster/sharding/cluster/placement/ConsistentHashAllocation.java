@@ -208,19 +208,12 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         }
         List<String> excluded = new ArrayList<>(evacuated);
         excluded.addAll(stalling);
-        // An unready host takes part only to give up what it has above the average.
         List<String> unready = storeAccess.hostsToAvoid(typeName, eligibleHosts(peers, hosted.keySet()), nowNanos);
-        double limit =
-                hosted.values().stream().mapToInt(Collection::size).average().orElse(0) + 1;
-        unready.stream()
-                .filter(host -> hosted.getOrDefault(host, List.of()).size() <= limit)
-                .forEach(excluded::add);
+        Map<String, SortedSet<ShardId>> unreadySurplus =
+                rebalanceInProgress.isEmpty() ? policy.shardsAboveAverage(unready, hosted, peers) : Map.of();
+        excluded.addAll(unready);
         hosted.keySet().removeAll(excluded);
-        return balance(
-                hosted,
-                excludeHosts(peers, excluded),
-                excluded.containsAll(unready) ? hosted.keySet() : unready,
-                rebalanceInProgress);
+        return balance(hosted, excludeHosts(peers, excluded), unreadySurplus, rebalanceInProgress);
     }
 
     /** A hand-off needs a reply from every region, so none starts while a member is unreachable. */
@@ -300,7 +293,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private Future<Set<String>> balance(
             SortedMap<String, Collection<ShardId>> hosted,
             List<PlacementMember> peers,
-            Collection<String> sources,
+            Map<String, SortedSet<ShardId>> unreadySurplus,
             Set<String> rebalanceInProgress) {
         Optional<HomePlacement> placement = placementFor(hosted.keySet(), peers);
         if (placement.isEmpty()) {
@@ -309,11 +302,11 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         }
         ShardLayout layout = new ShardLayout(placement.get(), hosted, parseShardIds(rebalanceInProgress), peers);
         SortedSet<ShardId> due = balancing.shardsToMove(typeName, policy, layout);
-        SortedMap<String, SortedSet<ShardId>> dueByAddress = new TreeMap<>();
+        SortedMap<String, SortedSet<ShardId>> dueByAddress = new TreeMap<>(unreadySurplus);
         hosted.forEach((address, shards) -> {
             SortedSet<ShardId> dueOnHost = new TreeSet<>(due);
             dueOnHost.retainAll(shards);
-            if (!dueOnHost.isEmpty() && sources.contains(address)) {
+            if (!dueOnHost.isEmpty()) {
                 dueByAddress.put(address, dueOnHost);
             }
         });

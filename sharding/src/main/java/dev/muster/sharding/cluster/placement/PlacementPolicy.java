@@ -120,6 +120,32 @@ public record PlacementPolicy(int shards, int maxConcurrentMoves) {
         return allocation.surplusShards().stream().limit(allowed).collect(Collectors.toCollection(TreeSet::new));
     }
 
+    /** Returns the next shards to take from hosts that get none, so that each keeps at most the average of all hosts. */
+    Map<String, SortedSet<ShardId>> shardsAboveAverage(
+            Collection<String> hosts,
+            Map<String, ? extends Collection<ShardId>> shardsByHost,
+            Collection<PlacementMember> peers) {
+        Map<String, SortedSet<ShardId>> surplus = new TreeMap<>();
+        if (!hosts.isEmpty() && isMembershipStable(shardsByHost.keySet(), peers)) {
+            long kept = (long) Math.ceil(shardsByHost.values().stream()
+                    .mapToInt(Collection::size)
+                    .average()
+                    .orElse(0));
+            shardsByHost.forEach((host, hosted) -> {
+                if (hosts.contains(host) && hosted.size() > kept) {
+                    surplus.put(
+                            host,
+                            hosted.stream()
+                                    .sorted()
+                                    .skip(kept)
+                                    .limit(maxConcurrentMoves)
+                                    .collect(Collectors.toCollection(TreeSet::new)));
+                }
+            });
+        }
+        return surplus;
+    }
+
     private static SortedMap<String, List<ShardId>> excludeMoving(
             Set<ShardId> moving, Map<String, ? extends Collection<ShardId>> shardsByHost) {
         SortedMap<String, List<ShardId>> staying = new TreeMap<>();

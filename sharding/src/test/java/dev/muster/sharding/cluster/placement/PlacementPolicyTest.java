@@ -38,6 +38,17 @@ final class PlacementPolicyTest {
     }
 
     @Test
+    void an_unready_host_gives_up_only_the_shards_above_the_average() {
+        PlacementPolicy many = new PlacementPolicy(SHARDS, SHARDS);
+
+        assertThat(many.shardsAboveAverage(List.of("a:1"), allOn("a:1", "b:1"), List.of(A, B))
+                        .get("a:1"))
+                .hasSize(SHARDS / 2);
+        assertThat(many.shardsAboveAverage(List.of("b:1"), allOn("a:1", "b:1"), List.of(A, B)))
+                .isEmpty();
+    }
+
+    @Test
     void with_an_outdated_member_only_shards_above_125_percent_of_the_mean_move() {
         PlacementMember outdated = new PlacementMember(PlacementHost.at("a:1"), Eligibility.OUTDATED);
         PlacementPolicy many = new PlacementPolicy(SHARDS, SHARDS);
