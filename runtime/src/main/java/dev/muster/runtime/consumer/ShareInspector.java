@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
 final class ShareInspector {
     private static final Duration REPORT_TIMEOUT = Duration.ofMillis(500);
 
-    /** An entity that is being erased serves nothing else meanwhile. A scan that takes longer counts as incomplete. */
-    private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(3);
-
     private final AttachedConsumer<?> consumer;
     private final ShareId shareId;
 
@@ -31,7 +28,7 @@ final class ShareInspector {
     @GuardedBy("this")
     private @Nullable CompletableFuture<Finding> next;
 
-    /** A share's report, and its unread events if it is held and they could be found. */
+    /** A share's report, and its unread events if it is held and has reported its position. */
     record Finding(StatusReport report, Optional<UnreadEvents> unread) {
         boolean isStriped() {
             return report.position()
@@ -121,9 +118,6 @@ final class ShareInspector {
         BacklogScanner known = scanner;
         BacklogScanner current = known == null ? new BacklogScanner(consumer, shareId.index()) : known;
         scanner = current;
-        return consumer.host()
-                .platform()
-                .orTimeout(current.scan(report.position().get()), SCAN_TIMEOUT)
-                .handle((unread, failure) -> new Finding(report, Optional.ofNullable(unread)));
+        return current.scan(report.position().get()).thenApply(unread -> new Finding(report, Optional.of(unread)));
     }
 }

@@ -5,6 +5,7 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.StoreReader.EventPage;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -17,7 +18,6 @@ import java.util.function.ToLongFunction;
  */
 record UnreadEvents(Map<String, Range> byPersistenceId, EventOffset scannedTo, boolean isComplete) {
     static final int MAX_ENTITIES = 10_000;
-    static final int MAX_PAGES_PER_SCAN = 100;
 
     /** The sequence numbers of an entity's first and last unread event. */
     record Range(long first, long last) {
@@ -30,12 +30,12 @@ record UnreadEvents(Map<String, Range> byPersistenceId, EventOffset scannedTo, b
         return new UnreadEvents(Map.of(), logOffset, false);
     }
 
-    /** Continues the scan for a bounded number of pages. */
-    UnreadEvents scan(Function<EventOffset, EventPage> log, Predicate<String> isInShare) {
+    /** Returns these events together with those on the next pages of the log, which it reads while there is time. */
+    UnreadEvents scan(Function<EventOffset, EventPage> log, Predicate<String> isInShare, BooleanSupplier hasTime) {
         Map<String, Range> found = new HashMap<>(byPersistenceId);
         EventOffset next = scannedTo;
         boolean hasMore = true;
-        for (int pages = 0; hasMore && pages < MAX_PAGES_PER_SCAN && found.size() < MAX_ENTITIES; pages++) {
+        while (hasMore && found.size() < MAX_ENTITIES && hasTime.getAsBoolean()) {
             EventPage page = log.apply(next);
             for (EntityEvent<Object> event : page.events()) {
                 if (isInShare.test(event.persistenceId())) {
