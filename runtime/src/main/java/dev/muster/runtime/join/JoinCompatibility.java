@@ -1,5 +1,6 @@
 package dev.muster.runtime.join;
 
+import dev.muster.sharding.bridge.TypeProtocols;
 import dev.muster.sharding.cluster.release.ProtocolConflicts;
 import java.util.Optional;
 
@@ -45,6 +46,13 @@ final class JoinCompatibility {
                     + "acknowledged writes; " + journalRemedy);
         }
         return Optional.empty();
+    }
+
+    /** Returns why two nodes run different applications, which is so if both declare entity types and share none. */
+    static Optional<String> findOtherApplication(Hello.ProtocolSummary local, Hello.ProtocolSummary remote) {
+        return local.isComplete() && remote.isComplete() && TypeProtocols.areUnrelated(local.lines(), remote.lines())
+                ? Optional.of("it has none of this node's entity types; give each application its own cluster name")
+                : Optional.empty();
     }
 
     private static Optional<String> findConflict(String seed, Hello.Response local, Hello.Response remote) {

@@ -109,7 +109,7 @@ final class JoinHandshake {
             if (!(response instanceof Hello.Response remote)) {
                 throw new IllegalStateException("this node cannot read its answer");
             }
-            JoinCompatibility.findOtherCluster(address, localResponse, remote, journalVerifier.remedy())
+            JoinCompatibility.findOtherApplication(localResponse.protocolSummary(), remote.protocolSummary())
                     .or(() -> JoinCompatibility.findIncompatibility(
                             address, localResponse, remote, journalVerifier.remedy()))
                     .ifPresent(reason -> {

@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.junit.jupiter.api.AfterAll;
@@ -263,5 +264,25 @@ class JoinCompatibilityTest {
 
     private static Optional<String> findIncompatibility(String seed, Hello.Response local, Hello.Response remote) {
         return JoinCompatibility.findIncompatibility(seed, local, remote, "use one store");
+    }
+
+    @Test
+    void nodes_run_different_applications_only_if_both_have_their_own_types_and_share_none() {
+        Hello.ProtocolSummary shop = summaryWithTypes("Cart", "muster-lock");
+
+        assertThat(JoinCompatibility.findOtherApplication(shop, summaryWithTypes("Seat", "muster-lock")))
+                .isPresent();
+        assertThat(JoinCompatibility.findOtherApplication(shop, summaryWithTypes("Seat", "Cart")))
+                .isEmpty();
+        assertThat(JoinCompatibility.findOtherApplication(shop, summaryWithTypes("muster-topic")))
+                .isEmpty();
+    }
+
+    private static Hello.ProtocolSummary summaryWithTypes(String... names) {
+        return new Hello.ProtocolSummary(
+                "any",
+                Stream.of(names).map(name -> name + " request Get() -> String").toList(),
+                true,
+                true);
     }
 }

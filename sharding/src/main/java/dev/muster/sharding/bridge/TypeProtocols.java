@@ -13,6 +13,7 @@ import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.workflow.WorkflowDefinition;
 import dev.muster.sharding.workflow.WorkflowType;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -171,5 +172,18 @@ public final class TypeProtocols {
             throw new IllegalArgumentException(
                     "the constructor of " + type.type().getSimpleName() + " failed: " + failure.getMessage(), failure);
         }
+    }
+
+    /** Returns whether two protocol tables both have types besides Muster's own, and share none of those. */
+    public static boolean areUnrelated(List<String> lines, List<String> otherLines) {
+        List<String> types = applicationTypesOf(lines);
+        List<String> otherTypes = applicationTypesOf(otherLines);
+        return !types.isEmpty() && !otherTypes.isEmpty() && Collections.disjoint(types, otherTypes);
+    }
+
+    private static List<String> applicationTypesOf(List<String> lines) {
+        return EntitySchema.parse(lines).keySet().stream()
+                .filter(name -> !name.startsWith("muster-"))
+                .toList();
     }
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
 public final class PlanOptionality {
     private PlanOptionality() {}
 
-    /** Returns the line to record for a workflow type; empty for any other type. */
+    /** Returns the contract line that states whether a workflow's plan is optional; empty for any other type. */
     public static Optional<String> markOf(TypeProtocol protocol) {
         return Optional.ofNullable(protocol.process())
                 .map(process -> markOf(protocol.name(), process.hasOptionalPlan()));
