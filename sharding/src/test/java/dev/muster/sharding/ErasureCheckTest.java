@@ -20,7 +20,7 @@ class ErasureCheckTest {
     @Test
     void no_ask_passes_an_erasure_whose_consumers_cannot_be_checked() {
         cluster.entity("cart").await(new Programmable.Note("before"));
-        failChecksUntil(cluster.kit().now().plusSeconds(3));
+        answerChecksUntil(cluster.kit().now().plusSeconds(3), failedFuture(new IOException("the store is down")));
 
         cluster.entity("cart").tell(Programmable.run(self -> self.forget().thenDone()));
         cluster.entity("cart").await(new Programmable.Note("after"));
@@ -29,7 +29,20 @@ class ErasureCheckTest {
         assertThat(cluster.notes("cart")).containsExactly("after");
     }
 
-    private void failChecksUntil(Instant end) {
+    @Test
+    void a_write_waits_behind_a_held_erasing_tell_while_reads_pass() {
+        cluster.entity("cart").await(new Programmable.Note("before"));
+        answerChecksUntil(cluster.kit().now().plusSeconds(3), completedFuture(Optional.of("a share is held")));
+
+        cluster.entity("cart").tell(Programmable.run(self -> self.forget().thenDone()));
+        assertThat(cluster.notes("cart")).containsExactly("before");
+        cluster.entity("cart").await(new Programmable.Note("after"));
+        cluster.kit().advance(Duration.ofMinutes(1));
+
+        assertThat(cluster.notes("cart")).containsExactly("after");
+    }
+
+    private void answerChecksUntil(Instant end, CompletableFuture<Optional<String>> answer) {
         DeletionHold.Readers readers = new DeletionHold.Readers() {
             @Override
             public Instant instant() {
@@ -38,9 +51,7 @@ class ErasureCheckTest {
 
             @Override
             public CompletableFuture<Optional<String>> findReasonToKeep(String entityId, long toSequenceNr) {
-                return instant().isBefore(end)
-                        ? failedFuture(new IOException("the store is down"))
-                        : completedFuture(Optional.empty());
+                return instant().isBefore(end) ? answer : completedFuture(Optional.empty());
             }
         };
         cluster.kit()

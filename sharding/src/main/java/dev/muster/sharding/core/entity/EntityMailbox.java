@@ -94,6 +94,11 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return tells != null && tells.holdsFor(obstacle);
     }
 
+    final boolean holdsErasingTell() {
+        WaitingTells tells = waitingTellsIfPresent();
+        return tells != null && tells.isAwaitingErasure();
+    }
+
     /** Returns whether tells are queued for which the entity keeps trying to reach the store. */
     public final boolean hasTellsAwaitingStore() {
         WaitingTells tells = waitingTellsIfPresent();
@@ -189,6 +194,8 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         WaitingTells tells = waitingTellsIfPresent();
         if (tells != null && tells.holdsFor(RequestObstacle.NO_LEASE)) {
             tells.handBack(tryHandBack);
+        } else if (tells != null) {
+            tells.handBackErasure(tryHandBack);
         }
         InputQueue queue = queueIfPresent();
         if (queue != null) {

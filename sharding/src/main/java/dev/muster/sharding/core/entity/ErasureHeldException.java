@@ -1,6 +1,6 @@
 package dev.muster.sharding.core.entity;
 
-/** Signals that an erasure has had no effect, because a consumer still needs the entity's events. */
+/** Signals that an erasure, or a write behind it, has had no effect, because a consumer still needs the entity's events. */
 final class ErasureHeldException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

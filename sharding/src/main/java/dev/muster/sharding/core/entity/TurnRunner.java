@@ -85,7 +85,9 @@ final class TurnRunner {
         Throwable obstacle = turn.encode();
         if (obstacle == null) {
             performOutputs(turn);
-        } else if (obstacle instanceof ReleaseMismatchException || obstacle instanceof WriteBlockedException) {
+        } else if (obstacle instanceof ReleaseMismatchException
+                || obstacle instanceof ErasureHeldException
+                || obstacle instanceof WriteBlockedException) {
             postpone(turn, (RuntimeException) obstacle);
         } else {
             fail(

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Without a lease, they are <em>held</em> here, and asks are refused.
  *   <li>During a rollout, they are held here too, and asks pass them. The same goes for an erasure that waits for
- *       a consumer, which may outlast the rollout.
+ *       a consumer, which may outlast the rollout. It would erase their events, so only those that store none pass it.
  *   <li>After a failure of the store, they stay in the {@link Stash}, and the lifecycle restarts the entity for them. This
  *       class only accounts for them, until a write has succeeded.
  * </ul>
@@ -78,6 +78,10 @@ final class WaitingTells {
 
     boolean holdsFor(RequestObstacle obstacle) {
         return reason == obstacle && !held.isEmpty();
+    }
+
+    boolean isAwaitingErasure() {
+        return erasureCheck != null && !held.isEmpty();
     }
 
     /** Returns whether the stash is charged here, and not as an ordinary queue. */
@@ -160,6 +164,13 @@ final class WaitingTells {
         }
     }
 
+    /** Hands back the tell that waits to erase the entity, if there is one. It is older than all queued requests. */
+    void handBackErasure(Predicate<RequestDelivery> tryHandBack) {
+        if (isAwaitingErasure() && !tryHandBack.equals(offeredTo) && tryHandBack.test(held.getFirst())) {
+            heldBytes -= held.removeFirst().estimatedBytes();
+        }
+    }
+
     void removeIf(Predicate<RequestDelivery> tryTake) {
         for (RequestDelivery tell : takeHeld()) {
             if (!tryTake.test(tell)) {
@@ -209,7 +220,9 @@ final class WaitingTells {
             return entities.hasLease();
         }
         if (erasureCheck != null) {
-            return erasureCheck.getNow(false);
+            InputQueue queue = mailbox.queueIfPresent();
+            // A stashed ask is younger than the erasure, but would be handled before it.
+            return erasureCheck.getNow(false) && (queue == null || queue.stash().requestCount() == 0);
         }
         return !observeRollout().letsWait(true)
                 || (wasPostponedInRollout && !hasOtherRelease())

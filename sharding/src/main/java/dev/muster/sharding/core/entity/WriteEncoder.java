@@ -23,6 +23,7 @@ final class WriteEncoder {
      *
      * @throws ReleaseMismatchException if some member could not read the stored data
      * @throws WriteBlockedException if pending outbox messages have to be delivered first
+     * @throws ErasureHeldException if an earlier tell, which is waiting, would erase the events
      */
     static EntityStorage.@Nullable EncodedWrite encode(Turn turn) {
         EntityInstance instance = turn.instance();
@@ -34,6 +35,9 @@ final class WriteEncoder {
             typeContext.rollout().onCall();
         }
         if (effect instanceof BehaviorOutput.Persist persist) {
+            if (turn.isFromCaller() && instance.mailbox().holdsErasingTell()) {
+                throw new ErasureHeldException("a consumer may need its events, and later writes wait behind it");
+            }
             List<Object> toApply = typeContext.protocol().detachFromState(persist.events());
             RequestContext stored = turn.context().isEmpty()
                     ? turn.context()
