@@ -38,7 +38,7 @@ final class RequestParser {
         if ((segments.length != 5 && !isWatch) || !segments[0].isEmpty() || !segments[1].equals("entities")) {
             throw new ApiProblem(
                     ProblemType.NOT_EXPOSED,
-                    "The path must have the form /entities/TYPE/ID/REQUEST, with any slash in the id written as %2F. See /openapi.json.");
+                    "The path must have the form /entities/TYPE/ID/REQUEST. Avoid slashes in ids, because some servers refuse even an escaped one. See /openapi.json.");
         }
         return new Target(
                 unescape(segments[2], "path"), unescape(segments[3], "path"), unescape(segments[4], "path"), isWatch);

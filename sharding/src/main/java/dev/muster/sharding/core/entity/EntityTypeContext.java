@@ -1,6 +1,8 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntitySettings;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
@@ -124,12 +126,27 @@ public record EntityTypeContext(
 
     /** Encodes a request and checks it against the size limit. */
     public EncodedValue encodeRequest(Object request) {
-        return requireFits(request, protocol.encodeSentRequest(request));
+        try {
+            return requireFits(request, protocol.encodeSentRequest(request));
+        } catch (UnserializableMessage failure) {
+            throw asUnsent(failure);
+        }
     }
 
     /** Returns an encoding of a request, or throws {@link UnserializableMessage} if it is too large to send. */
     public EncodedValue requireFits(Object request, EncodedValue encoded) {
-        messageLimit.requireFits(WireNames.displayName(request.getClass()), encoded.cbor());
+        try {
+            messageLimit.requireFits(WireNames.displayName(request.getClass()), encoded.cbor());
+        } catch (UnserializableMessage failure) {
+            throw asUnsent(failure);
+        }
         return encoded;
+    }
+
+    private static EntityException asUnsent(UnserializableMessage failure) {
+        EntityException unsent =
+                EntityException.of(failure.reason(), RequestOutcome.NOT_APPLIED, String.valueOf(failure.getMessage()));
+        unsent.initCause(failure.getCause());
+        return unsent;
     }
 }

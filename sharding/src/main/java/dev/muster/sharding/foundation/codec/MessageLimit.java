@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.UnserializableMessage;
@@ -54,8 +55,12 @@ public record MessageLimit(int bytes, String origin) {
      */
     public void requireFits(String description, Cbor encoded) {
         if (encoded.size() > bytes) {
-            throw new UnserializableMessage(
-                    description + " has " + encoded.size() + " bytes, more than the " + bytes + " " + origin);
+            throw exceeded(description + " has " + encoded.size() + " bytes, more than the " + bytes + " " + origin);
         }
+    }
+
+    /** Returns the failure of a value that is too large, with the same kind of cause as for the limits of the parser. */
+    static UnserializableMessage exceeded(String message) {
+        return new UnserializableMessage(message, new StreamConstraintsException(message));
     }
 }

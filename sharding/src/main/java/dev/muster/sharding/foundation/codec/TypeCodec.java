@@ -213,7 +213,7 @@ public final class TypeCodec {
         try {
             byte[] bytes = objectWriter.writeValueAsBytes(GenericRoot.wrap(type, value));
             if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
-                throw new UnserializableMessage(description + " cannot be encoded: it has " + bytes.length
+                throw MessageLimit.exceeded(description + " cannot be encoded: it has " + bytes.length
                         + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
                         + " that can be sent (muster.largest-message) or stored");
             }

@@ -1,12 +1,15 @@
 package dev.muster.sharding.foundation.json;
 
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +66,14 @@ public record FailureProblem(
      * @param rejectionStatuses the statuses that the application has given to the codes of rejections
      */
     public static FailureProblem of(EntityException failure, Place place, Map<String, Integer> rejectionStatuses) {
+        if (isRequestOverLimit(failure)) {
+            return new FailureProblem(
+                    ProblemType.BODY_TOO_LARGE,
+                    ProblemType.BODY_TOO_LARGE.status(),
+                    null,
+                    "The request is too large or too deeply nested.",
+                    RequestOutcome.NOT_APPLIED);
+        }
         ProblemType type = typeOf(failure.reason());
         String code =
                 failure instanceof RequestRejected rejected ? rejected.code().orElse(null) : null;
@@ -76,6 +87,14 @@ public record FailureProblem(
                 failure.outcome() == RequestOutcome.APPLIED && code == null
                         ? RequestOutcome.UNKNOWN
                         : failure.outcome());
+    }
+
+    private static boolean isRequestOverLimit(EntityException failure) {
+        return failure.reason() == FailureReason.UNSERIALIZABLE
+                && failure.outcome() == RequestOutcome.NOT_APPLIED
+                && Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
+                        .limit(MAX_UNWRAP_DEPTH)
+                        .anyMatch(StreamConstraintsException.class::isInstance);
     }
 
     public boolean isOutcomeUnknown() {
@@ -122,7 +141,7 @@ public record FailureProblem(
     /** Muster's own rejections name the entity and the earlier request, which may be another caller's. */
     private static String summaryOf(EntityException failure) {
         return switch (failure.reason()) {
-            case KEY_REUSED -> "The idempotency key has already been used for another request or another body.";
+            case KEY_REUSED -> "The idempotency key has already been used for another request, body or caller.";
             case KEY_FROM_THE_FUTURE ->
                 "The time of the first attempt is more than a minute ahead of the server's clock.";
             default -> failure.safeMessage();
