@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.sharding.bridge.OutsideCalls;
+import dev.muster.sharding.foundation.json.FailureProblem;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,8 +33,16 @@ class OutsideCallsTest {
     static final class Parrot extends DurableEntity<Parrot, String> {
         record Refuse(String reason) implements Request<Parrot, Void> {}
 
+        record Nest(List<Nest> inner) implements Request<Parrot, Void> {}
+
         Parrot() {
             super("");
+            checkRequests((request, context) -> {
+                if (context.get("banned").isPresent()) {
+                    throw RequestRejected.withCode("forbidden", "banned");
+                }
+            });
+            on(Nest.class, nest -> reject("no"));
             on(Refuse.class, refuse -> reject(refuse.reason()));
         }
     }
@@ -159,6 +168,60 @@ class OutsideCallsTest {
                 .matches(failure -> failure.reason() == FailureReason.KEY_FROM_THE_FUTURE);
     }
 
+    @Test
+    void a_stored_reply_is_repeated_only_for_its_principal() {
+        EntityRef<Purse> purse = sharding.entity(Purse.class, "outside-i");
+        sendAs("ann", purse, "k", new Purse.Deposit(1));
+
+        assertReused(() -> sendAs("bob", purse, "k", new Purse.Deposit(1)));
+        await().atMost(LONG).until(() -> Purse.GONE.remove(purse.id()));
+        assertReused(() -> sendAs("bob", purse, "k", new Purse.Deposit(1)));
+        assertReused(() -> send(purse, "k", new Purse.Deposit(1)));
+        assertThat(sendAs("ann", purse.withContext(RequestContext.of("correlation", "2")), "k", new Purse.Deposit(1)))
+                .isEqualTo(1);
+    }
+
+    @Test
+    void a_reply_that_was_stored_without_a_principal_answers_an_authenticated_retry() {
+        EntityRef<Purse> purse = sharding.entity(Purse.class, "outside-j");
+        send(purse, "k", new Purse.Deposit(1));
+        await().atMost(LONG).until(() -> Purse.GONE.remove(purse.id()));
+
+        assertThat(sendAs("ann", purse, "k", new Purse.Deposit(1))).isEqualTo(1);
+    }
+
+    @Test
+    void a_refused_caller_has_an_unknown_outcome_only_with_its_own_key() {
+        EntityRef<Parrot> parrot = sharding.entity(Parrot.class, "outside-k");
+        EntityRef<Parrot> banned = parrot.withContext(RequestContext.of("banned", "yes"));
+        assertThatThrownBy(() -> sendAs("ann", parrot, "k", new Parrot.Refuse("no")))
+                .hasMessage("no");
+
+        assertThatThrownBy(() -> sendAs("bob", banned, "k", new Parrot.Refuse("no")))
+                .hasMessage("banned");
+        assertThatThrownBy(() -> sendAs("ann", banned, "k", new Parrot.Refuse("no")))
+                .isInstanceOf(RequestForgotten.class);
+    }
+
+    @Test
+    void a_request_over_a_limit_is_not_applied_and_gets_status_413() {
+        EntityRef<Parrot> parrot = sharding.entity(Parrot.class, "outside-l");
+        Parrot.Nest deep = new Parrot.Nest(List.of());
+        for (int depth = 0; depth < 100; depth++) {
+            deep = new Parrot.Nest(List.of(deep));
+        }
+
+        for (Request<Parrot, Void> request : List.of(deep, new Parrot.Refuse("x".repeat(17 << 20)))) {
+            for (ThrowingCallable call : List.<ThrowingCallable>of(
+                    () -> parrot.await(request), () -> parrot.once("k").await(request), () -> parrot.tell(request))) {
+                FailureProblem problem = FailureProblem.of(
+                        (EntityException) catchThrowable(call), FailureProblem.Place.CONTROLLER, Map.of());
+
+                assertThat(problem.status() + " " + problem.outcomeText()).isEqualTo("413 not-applied");
+            }
+        }
+    }
+
     private static void assertReused(ThrowingCallable call) {
         assertThatExceptionOfType(RequestRejected.class)
                 .isThrownBy(call)
@@ -166,8 +229,13 @@ class OutsideCallsTest {
     }
 
     private static <E extends Entity<E>, R> R send(EntityRef<E> entity, String key, Request<E, R> request) {
-        OutsideCalls.Sent sent =
-                new OutsideCalls.Sent(request.getClass().getSimpleName(), ("\"" + request + "\"").getBytes(UTF_8));
+        return sendAs(null, entity, key, request);
+    }
+
+    private static <E extends Entity<E>, R> R sendAs(
+            String principal, EntityRef<E> entity, String key, Request<E, R> request) {
+        OutsideCalls.Sent sent = new OutsideCalls.Sent(
+                request.getClass().getSimpleName(), ("\"" + request + "\"").getBytes(UTF_8), principal);
         return EntityException.joinAndUnwrap(
                 OutsideCalls.askOnce(entity, request, sent, new OutsideCalls.Key(key, Instant.now()), LONG, null));
     }

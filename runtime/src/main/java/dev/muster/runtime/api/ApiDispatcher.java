@@ -290,7 +290,8 @@ public final class ApiDispatcher implements AutoCloseable {
         Tracer.Parent parent = call.parent().get();
         Supplier<CompletionStage<Object>> ask;
         if (idempotency != null) {
-            OutsideCalls.Sent sent = new OutsideCalls.Sent(operation.json().name(), json);
+            OutsideCalls.Sent sent = new OutsideCalls.Sent(
+                    operation.json().name(), json, caller.principal().orElse(null));
             ask = () -> idempotency.send(receiver, request, sent, timeout, parent);
         } else if (operation.isWatchable()) {
             ask = () -> OutsideCalls.query(receiver, request, timeout, parent);

@@ -29,9 +29,10 @@ public final class OutsideCalls {
      *
      * @param name the request's wire name, with its version from version 2 on
      * @param json the body, which has been validated
+     * @param principal the authenticated caller; null for an anonymous one
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared, and a copy of each body would be wasted.
-    public record Sent(String name, byte[] json) {}
+    public record Sent(String name, byte[] json, @Nullable String principal) {}
 
     /**
      * Returns the reference through which to send or watch the request in {@code json}. A legacy version is forwarded
@@ -61,7 +62,8 @@ public final class OutsideCalls {
     }
 
     /**
-     * Like {@link EntityRef#once(String, Instant)}, and shares its keys. If the key was used here for other content,
+     * Like {@link EntityRef#once(String, Instant)}, and shares its keys. If the key was used here for other content
+     * or by another principal,
      * the stage fails with the reason {@code KEY_REUSED}.
      *
      * @param request the request that {@code sent} was decoded and upcast to
@@ -76,7 +78,8 @@ public final class OutsideCalls {
         OutsideTarget<E> target = targetOf(entity);
         RequestFingerprint fingerprint;
         try {
-            fingerprint = RequestHasher.fingerprint(target.protocol(), sent.name(), sent.json(), request);
+            fingerprint = RequestHasher.fingerprint(target.protocol(), sent.name(), sent.json(), request)
+                    .withCaller(RequestFingerprint.callerOf(sent.principal()));
         } catch (UnserializableMessage unserializable) {
             return CompletableFuture.failedFuture(unserializable);
         }

@@ -251,6 +251,9 @@ public final class StreamItemCodec {
                 out.writeBytes(fingerprint == null ? new byte[0] : fingerprint.toBytes());
                 if (delivery.replyTo() instanceof ExpiringAsk ask) {
                     out.writeVarint(ask.callerRemainingMillis());
+                    if (fingerprint != null && fingerprint.caller() != RequestFingerprint.UNKNOWN_CALLER) {
+                        out.writeZigzag(fingerprint.caller());
+                    }
                 }
             }
         }
@@ -426,6 +429,9 @@ public final class StreamItemCodec {
         long callerTimeoutMillis = timeoutMillis;
         if (key instanceof IdempotencyKey) {
             callerTimeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
+        }
+        if (key instanceof IdempotencyKey keyed && keyed.fingerprint() != null && in.hasMoreInSection(end)) {
+            key = keyed.withFingerprint(keyed.fingerprint().withCaller(in.readZigzag()));
         }
         long purpose = key == null && in.hasMoreInSection(end) ? in.readVarint() : 0;
         in.endSection(end);

@@ -93,7 +93,7 @@ public final class DeliveryRecordCodec {
         if (fingerprint == null) {
             return answer;
         }
-        byte[] embedded = fingerprint.toBytes();
+        byte[] embedded = fingerprint.toStoredBytes();
         if (answer.status() == ReplyStatus.SUCCESS) {
             return new EncodedReply(answer.status(), Base64.getEncoder().encodeToString(embedded), answer.value());
         }

@@ -7,6 +7,7 @@ import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.core.delivery.StoredReply;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.KeyedRequests;
 import dev.muster.sharding.core.keyed.ParkedRequest;
@@ -145,9 +146,15 @@ public final class RequestAdmission {
         }
         KeyedRequestId id = Objects.requireNonNull(KeyedRequestId.of(delivery));
         DeliveryState stored = instance.getOrCreateTracker().state();
-        return (stored != null && (stored.findStoredReply(key) != null || stored.mayHaveEvictedReply(key)))
-                || instance.mailbox().findParked(id) != null
-                || instance.mailbox().shard().unstoredReplies().find(id) != null
+        StoredReply reply = stored == null ? null : stored.findStoredReply(key);
+        if (reply != null) {
+            return !key.hasOtherCallerThan(reply.key());
+        }
+        ParkedRequest parked = instance.mailbox().findParked(id);
+        KeyedRequests.Original first =
+                parked == null ? instance.mailbox().shard().unstoredReplies().find(id) : parked.original();
+        return (stored != null && stored.mayHaveEvictedReply(key))
+                || (first != null && !key.hasOtherCallerThan(first.key()))
                 || instance.mailbox().shard().recentOutcomes().hasOutcomeFor(delivery);
     }
 

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first row, {@link #getsOutcomeOf}, applies as soon as a copy leaves the mailbox, because it needs no instance.
  * {@link #decide} applies the others at the copy's turn. A copy never meets a running handler or a write in progress,
- * because it waits for them. Another request that reuses an idempotency key is rejected. Thread safe.
+ * because it waits for them. Another request or caller that reuses an idempotency key is rejected. Thread safe.
  */
 @Pure
 public record KeyedRequests(TypeProtocol protocol) {
@@ -78,6 +78,7 @@ public record KeyedRequests(TypeProtocol protocol) {
                 : WireNames.nameOf(copy.request().getClass());
         return (!isQueuePassed || key.equals(first))
                 && !key.hasOtherContentThan(first)
+                && !key.hasOtherCallerThan(first)
                 && protocol.isSameRequest(name, ended.requestType());
     }
 
@@ -156,6 +157,10 @@ public record KeyedRequests(TypeProtocol protocol) {
             HandlerRegistry handlers) {
         if (!(firstKey instanceof IdempotencyKey first && copy.key() instanceof IdempotencyKey key)) {
             return verdict;
+        }
+        if (key.hasOtherCallerThan(first)) {
+            return new Answer(FailureCodec.keyReused(
+                    copy.label() + " has already used the idempotency key [" + first.text() + "] for another caller"));
         }
         boolean isSameClass = protocol.isSameRequest(firstName, request.getClass());
         return isSameClass && (!key.hasOtherContentThan(first) || handlers.isRepeatedStart(request))

@@ -90,7 +90,9 @@ public final class RecentOutcomes {
 
     /** Returns whether there is an outcome for the request's key. Any thread may call this. */
     public boolean hasOutcomeFor(RequestDelivery delivery) {
-        return find(delivery) != null;
+        Entry entry = find(delivery);
+        return entry != null
+                && !(delivery.key() instanceof IdempotencyKey key && key.hasOtherCallerThan(entry.original.key()));
     }
 
     /** Keeps the outcome of an arriving copy, however long that has to queue. Any thread may call this. */

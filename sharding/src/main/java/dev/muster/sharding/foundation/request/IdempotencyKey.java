@@ -65,4 +65,12 @@ public record IdempotencyKey(
     public boolean hasOtherContentThan(IdempotencyKey other) {
         return fingerprint != null && other.fingerprint != null && fingerprint.conflictsWith(other.fingerprint);
     }
+
+    /** Returns whether the first use of this key is known to belong to another caller of the HTTP API. */
+    public boolean hasOtherCallerThan(@Nullable DeliveryKey first) {
+        return fingerprint != null
+                && first instanceof IdempotencyKey other
+                && other.fingerprint != null
+                && fingerprint.hasOtherCallerThan(other.fingerprint);
+    }
 }

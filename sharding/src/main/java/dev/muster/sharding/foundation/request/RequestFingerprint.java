@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.request;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
@@ -15,9 +16,40 @@ import org.jspecify.annotations.Nullable;
  *
  * @param body the hash of the request as the caller sent it
  * @param value the hash of the request as the handler receives it
+ * @param caller the result of {@link #callerOf}, or {@link #UNKNOWN_CALLER}
  */
-public record RequestFingerprint(Hash body, Hash value) {
+public record RequestFingerprint(Hash body, Hash value, long caller) {
     static final int BYTES = 2 * (Integer.BYTES + Long.BYTES);
+
+    /** The caller of a request from inside the cluster, or from a release that does not record callers. */
+    public static final long UNKNOWN_CALLER = 0;
+
+    private static final long ANONYMOUS_CALLER = 1;
+    private static final int BYTES_WITH_PRINCIPAL = 1 + BYTES + Long.BYTES;
+
+    public RequestFingerprint(Hash body, Hash value) {
+        this(body, value, UNKNOWN_CALLER);
+    }
+
+    /** Hashes a principal, which is null for an anonymous caller. The sign bit separates it from the constants. */
+    public static long callerOf(@Nullable String principal) {
+        return principal == null
+                ? ANONYMOUS_CALLER
+                : Hash.of("", principal.getBytes(StandardCharsets.UTF_8)).content() | Long.MIN_VALUE;
+    }
+
+    public RequestFingerprint withCaller(long newCaller) {
+        return new RequestFingerprint(body, value, newCaller);
+    }
+
+    /** Returns whether the first request belongs to a principal, and this one is known to have another caller. */
+    boolean hasOtherCallerThan(RequestFingerprint first) {
+        return first.hasPrincipal() && caller != UNKNOWN_CALLER && caller != first.caller;
+    }
+
+    private boolean hasPrincipal() {
+        return caller < 0;
+    }
 
     /**
      * The hash of one form of a request.
@@ -46,6 +78,18 @@ public record RequestFingerprint(Hash body, Hash value) {
         return isComparable && !body.equals(other.body) && !value.equals(other.value);
     }
 
+    /** Adds the principal, if there is one. The leading zero cannot be mistaken for the start of a rejection's code. */
+    public byte[] toStoredBytes() {
+        return hasPrincipal()
+                ? ByteBuffer.allocate(BYTES_WITH_PRINCIPAL)
+                        .put((byte) 0)
+                        .put(toBytes())
+                        .putLong(caller)
+                        .array()
+                : toBytes();
+    }
+
+    /** Returns the hashes of the content, in the form that every release reads. */
     public byte[] toBytes() {
         return ByteBuffer.allocate(BYTES)
                 .putInt(body.version())
@@ -55,12 +99,16 @@ public record RequestFingerprint(Hash body, Hash value) {
                 .array();
     }
 
-    /** Reverses {@link #toBytes}. Returns null for any other length, which leaves room for another format. */
+    /** Reverses both encodings. Returns null for any other length, which leaves room for another format. */
     public static @Nullable RequestFingerprint fromBytes(byte[] bytes) {
-        if (bytes.length != BYTES) {
+        boolean hasPrincipal = bytes.length == BYTES_WITH_PRINCIPAL && bytes[0] == 0;
+        if (bytes.length != BYTES && !hasPrincipal) {
             return null;
         }
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        return new RequestFingerprint(new Hash(in.getInt(), in.getLong()), new Hash(in.getInt(), in.getLong()));
+        ByteBuffer in = ByteBuffer.wrap(bytes).position(hasPrincipal ? 1 : 0);
+        return new RequestFingerprint(
+                new Hash(in.getInt(), in.getLong()),
+                new Hash(in.getInt(), in.getLong()),
+                hasPrincipal ? in.getLong() : UNKNOWN_CALLER);
     }
 }

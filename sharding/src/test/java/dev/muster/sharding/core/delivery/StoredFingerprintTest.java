@@ -37,6 +37,11 @@ class StoredFingerprintTest {
                 0,
                 List.of(
                         new StoredReply(KEY, "Add", 18, answer),
+                        new StoredReply(
+                                KEY.withFingerprint(KEY.fingerprint().withCaller(RequestFingerprint.callerOf("ann"))),
+                                "Add",
+                                18,
+                                answer),
                         new StoredReply(new IdempotencyKey("plain", 17), "Add", 18, answer)),
                 List.of());
 
