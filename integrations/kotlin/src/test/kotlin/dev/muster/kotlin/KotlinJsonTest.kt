@@ -1,5 +1,7 @@
 package dev.muster.kotlin
 
+import com.fasterxml.jackson.annotation.JsonIgnore
+import com.fasterxml.jackson.annotation.JsonProperty
 import dev.muster.sharding.Entity
 import dev.muster.sharding.Request
 import dev.muster.sharding.Wire
@@ -127,5 +129,26 @@ class KotlinJsonTest {
     fun an_object_has_no_fields() {
         assertThat(RequestJson.of(Shop::class.java, Close::class.java).readRequest(ByteArray(0))).isSameAs(Close)
         assertThat(String(json.writeReply(Payment.Cash))).isEqualTo("""{"@type":"Cash"}""")
+    }
+
+    data class Account(
+        val isActive: Boolean,
+        @field:JsonIgnore val hash: String,
+        @get:JsonIgnore val limit: Cents,
+        @get:JsonIgnore val isAdmin: Boolean = false,
+        @param:JsonProperty(access = JsonProperty.Access.WRITE_ONLY) val pins: List<Int>,
+        @param:JsonProperty(access = JsonProperty.Access.READ_ONLY) val role: String = "user",
+    ) : Request<Shop, Account>
+
+    @Test
+    fun annotations_hide_a_property_wherever_kotlin_puts_them() {
+        val account = RequestJson.of(Shop::class.java, Account::class.java)
+        val all = """{"isActive":true,"hash":"h","limit":5,"isAdmin":true,"pins":[1],"role":"root"}"""
+
+        val reply = account.writeReply(Account(true, "h", Cents(5), true, listOf(1), "root"))
+
+        assertThat(String(reply)).isEqualTo("""{"isActive":true,"role":"root"}""")
+        assertThat(account.readReply(reply)).isEqualTo(Account(true, "", Cents(0), false, emptyList(), "root"))
+        assertThat(account.readRequest(all.toByteArray())).isEqualTo(Account(true, "", Cents(0), pins = listOf(1)))
     }
 }

@@ -4,6 +4,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.JsonDirection;
 import dev.muster.sharding.foundation.codec.TypeCodec;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
@@ -127,11 +128,11 @@ public final class RequestJson {
     }
 
     public ValueShape bodyShape() {
-        return body.shape();
+        return body.shape(JsonDirection.REQUEST);
     }
 
     public ValueShape replyShape() {
-        return reply.shape();
+        return reply.shape(JsonDirection.REPLY);
     }
 
     /**
@@ -159,7 +160,7 @@ public final class RequestJson {
      * @throws UnserializableMessage if the request cannot be encoded
      */
     public byte[] writeRequest(Request<?, ?> request) {
-        return body.write(bodyOf(request), true);
+        return body.write(bodyOf(request), JsonDirection.REQUEST);
     }
 
     /**
@@ -186,7 +187,7 @@ public final class RequestJson {
 
     /** Encodes a reply as one line of UTF-8. Throws {@link UnserializableMessage} if it cannot be encoded. */
     public byte[] writeReply(@Nullable Object value) {
-        return reply.write(value, false);
+        return reply.write(value, JsonDirection.REPLY);
     }
 
     /** Decodes a reply, which may come from another release. Throws {@link InvalidJsonException} if it is invalid. */

@@ -168,7 +168,7 @@ final class BeanClass implements RecordLikeClass {
     }
 
     /** A mapper caches the classes that it has seen, so each bean has its own. */
-    private static ObjectMapper createDefaultMapper(Class<?> type) {
+    static ObjectMapper createDefaultMapper(Class<?> type) {
         // With USE_PROPERTIES_BASED, Jackson prefers any other constructor to the one without parameters.
         boolean hasDefaultConstructor = Arrays.stream(type.getDeclaredConstructors())
                 .anyMatch(constructor -> constructor.getParameterCount() == 0);
@@ -182,8 +182,8 @@ final class BeanClass implements RecordLikeClass {
     }
 
     /** The result is never resolved, so the mapper need not support the types of the properties. */
-    private static BeanDeserializerBase findDeserializer(
-            ObjectMapper mapper, BeanDescription bean, @Nullable Class<?> builder) throws JsonMappingException {
+    static BeanDeserializerBase findDeserializer(ObjectMapper mapper, BeanDescription bean, @Nullable Class<?> builder)
+            throws JsonMappingException {
         DeserializationContext context = ((DefaultDeserializationContext) mapper.getDeserializationContext())
                 .createDummyInstance(mapper.getDeserializationConfig());
         JsonDeserializer<?> found = builder == null

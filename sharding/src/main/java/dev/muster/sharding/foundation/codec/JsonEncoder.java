@@ -9,15 +9,19 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.BeanSerializer;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import com.fasterxml.jackson.databind.ser.ResolvableSerializer;
+import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
 import com.fasterxml.jackson.databind.ser.std.SerializableSerializer;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.ValueShape.Union;
 import java.io.ByteArrayOutputStream;
@@ -54,8 +58,9 @@ public final class JsonEncoder {
             List.of(Optional.empty(), OptionalInt.empty(), OptionalLong.empty(), OptionalDouble.empty());
 
     /** Such values are never read back, so a tree may contain any kind of node. */
-    private static final SimpleModule UNDECLARED =
-            createModule(new Modifier(true, false)).addSerializer(JsonNode.class, SerializableSerializer.instance);
+    private static final SimpleModule UNDECLARED = createModule(new Modifier(true, false))
+            .addSerializer(JsonNode.class, SerializableSerializer.instance)
+            .addSerializer(RequestContext.class, new ContextSerializer());
 
     private static final SimpleModule DECLARED = createModule(new Modifier(false, false));
     private static final SimpleModule DECLARED_WITHOUT_NULLS = createModule(new Modifier(false, true));
@@ -64,23 +69,25 @@ public final class JsonEncoder {
 
     /** Writes a value whose declared type is unknown. */
     public static void write(JsonGenerator json, Object value) throws IOException {
-        Mappers.ofValue(value).withModule(UNDECLARED).writeValue(json, value);
+        ExposureFilter.newWriter(Mappers.ofValue(value).withModule(UNDECLARED), JsonDirection.REPLY)
+                .writeValue(json, value);
     }
 
     /**
      * Returns a value of a codec's type as one line of UTF-8.
      *
-     * @param omitsNulls whether to omit empty components, so that a release that lacks them accepts the value
+     * @param direction selects the properties. A request omits empty ones, so that a release that lacks them accepts it
      * @throws UnserializableMessage if nodes could not exchange the value, so that the result does not depend on which
      *     node hosts an entity
      */
-    public static byte[] encode(TypeCodec codec, @Nullable Object value, boolean omitsNulls) {
+    public static byte[] encode(TypeCodec codec, @Nullable Object value, JsonDirection direction) {
         codec.encode(value);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator json = new ExactNumberGenerator(FACTORY.createGenerator(bytes))) {
-            Mappers.of(codec.type())
-                    .withModule(omitsNulls ? DECLARED_WITHOUT_NULLS : DECLARED)
-                    .writerFor(GenericRoot.declaredType(codec.type()))
+            ObjectMapper mapper = Mappers.of(codec.type())
+                    .withModule(direction == JsonDirection.REQUEST ? DECLARED_WITHOUT_NULLS : DECLARED);
+            ExposureFilter.newWriter(mapper, direction)
+                    .forType(GenericRoot.declaredType(codec.type()))
                     .writeValue(json, GenericRoot.wrap(codec.type(), value));
         } catch (IOException e) {
             throw new UnserializableMessage("failed to write a value as JSON: " + e.getMessage(), e);
@@ -89,7 +96,7 @@ public final class JsonEncoder {
     }
 
     private static SimpleModule createModule(Modifier modifier) {
-        return new SimpleModule("muster-json")
+        return new FilteringModule()
                 .setSerializerModifier(modifier)
                 .addSerializer(OffsetDateTime.class, new OffsetDateTimeSerializer());
     }
@@ -98,6 +105,37 @@ public final class JsonEncoder {
         return Stream.concat(Stream.<Class<?>>ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
                 .filter(WireNames::isSealedHierarchy)
                 .findFirst();
+    }
+
+    private static final class FilteringModule extends SimpleModule {
+        private static final long serialVersionUID = 1L;
+
+        FilteringModule() {
+            super("muster-json");
+        }
+
+        @Override
+        public void setupModule(SetupContext context) {
+            super.setupModule(context);
+            context.insertAnnotationIntrospector(new ExposureFilter.Introspector());
+        }
+    }
+
+    private static final class ContextSerializer extends JsonSerializer<RequestContext> {
+        @Override
+        public void serialize(RequestContext context, JsonGenerator json, SerializerProvider provider)
+                throws IOException {
+            provider.defaultSerializeValue(context.asMap(), json);
+        }
+    }
+
+    /** Refuses a class that would be written as an empty object, whatever its state. */
+    private static final class OpaqueRejector extends JsonSerializer<Object> {
+        @Override
+        public void serialize(Object value, JsonGenerator json, SerializerProvider provider) throws IOException {
+            throw JsonMappingException.from(
+                    json, value.getClass().getName() + " has no JSON form; use a record, or declare a Conversion");
+        }
     }
 
     private static final class Modifier extends BeanSerializerModifier {
@@ -120,6 +158,14 @@ public final class JsonEncoder {
                 Class<?> declaring = type.isEnum() ? type : type.getSuperclass();
                 return new EnumSerializer(
                         declaring, tagsSubtypes && findSealedParent(declaring).isPresent());
+            }
+            boolean isEmpty = (serializer instanceof UnknownSerializer || serializer instanceof BeanSerializer)
+                    && !serializer.properties().hasNext();
+            if (isEmpty
+                    && type != Object.class
+                    && description.getType().isConcrete()
+                    && !Component.isRecordLike(type)) {
+                return new OpaqueRejector();
             }
             Optional<Class<?>> parent = tagsSubtypes ? findSealedParent(type) : Optional.empty();
             return parent.isEmpty()

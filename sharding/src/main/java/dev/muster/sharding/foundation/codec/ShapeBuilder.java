@@ -96,7 +96,7 @@ final class ShapeBuilder {
     private ValueShape buildStruct(JavaType type, Nullability declared, String identity) {
         Class<?> raw = type.getRawClass();
         Map<String, ValueShape.Property> properties = new LinkedHashMap<>();
-        ValueShape struct = new ValueShape.Struct(WireNames.nameOf(raw), identity, properties);
+        ValueShape struct = new ValueShape.Struct(WireNames.nameOf(raw), identity, raw, properties, Map.of());
         namedShapes.put(identity, struct);
         for (Component component : Component.listOf(raw)) {
             Method accessor = component.accessor();

@@ -245,7 +245,12 @@ public final class WireCodec {
             PropertyBuilder properties = constructPropertyBuilder(provider.getConfig(), bean);
             List<BeanPropertyWriter> writers = new ArrayList<>();
             for (Component component : Component.listOf(bean.getBeanClass())) {
-                AnnotatedMember reader = Objects.requireNonNull(members.get(component.reader()));
+                // A caller gets what the getter returns, which may be less than the stored field.
+                AnnotatedMember getter = provider.getAttribute(JsonDirection.class) == JsonDirection.REPLY
+                        ? ExposedProperties.findAccessor(bean.getBeanClass(), component.name())
+                        : null;
+                AnnotatedMember reader =
+                        Objects.requireNonNull(members.get(getter == null ? component.reader() : getter.getMember()));
                 writers.add(_constructWriter(
                         provider,
                         SimpleBeanPropertyDefinition.construct(

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.ExposedShapes;
+import dev.muster.sharding.foundation.codec.JsonDirection;
 import dev.muster.sharding.foundation.codec.JsonEncoder;
 import dev.muster.sharding.foundation.codec.KotlinInitBlocks;
 import dev.muster.sharding.foundation.codec.TypeCodec;
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *       otherwise as a string. A {@code BigDecimal} is always written as a string. All three are read in either form.
  *   <li>Times, UUIDs and enums are strings, and a {@code byte[]} is a Base64 string.
  *   <li>A request cannot contain NaN or an infinity. In a reply, they are strings.
+ *   <li>A property that Jackson's annotations hide in a direction is neither written nor read in it.
  * </ul>
  *
  * <p>Input passes through the encoding that nodes exchange, and {@link JsonEncoder} is configured like that encoding, so
@@ -65,12 +68,15 @@ public final class JsonCodec {
             Map.entry("Locale", "en-US"));
 
     private final TypeCodec codec;
-    private final ValueShape shape;
+    private final ValueShape requestShape;
+    private final ValueShape replyShape;
     private final KotlinInitBlocks initBlocks;
 
     public JsonCodec(TypeCodec codec) {
         this.codec = codec;
-        this.shape = codec.buildShape();
+        ValueShape stored = codec.buildShape();
+        this.requestShape = ExposedShapes.of(stored, JsonDirection.REQUEST);
+        this.replyShape = ExposedShapes.of(stored, JsonDirection.REPLY);
         this.initBlocks = new KotlinInitBlocks(codec);
     }
 
@@ -79,18 +85,18 @@ public final class JsonCodec {
         return Objects.requireNonNull(EXAMPLES.get(text.type().getSimpleName()));
     }
 
-    public ValueShape shape() {
-        return shape;
+    public ValueShape shape(JsonDirection direction) {
+        return direction == JsonDirection.REQUEST ? requestShape : replyShape;
     }
 
     /** Encodes a value as one line of UTF-8. Throws {@link UnserializableMessage} if it cannot be encoded. */
-    public byte[] write(@Nullable Object value, boolean omitsNulls) {
-        return JsonEncoder.encode(codec, value, omitsNulls);
+    public byte[] write(@Nullable Object value, JsonDirection direction) {
+        return JsonEncoder.encode(codec, value, direction);
     }
 
     /** Decodes a request, which must match the type exactly. Throws {@link InvalidJsonException} if it does not. */
     public Object readStrictly(byte[] json) {
-        Object value = decode(JsonToCbor.convert(shape, JsonTree.parse(json, MAX_REQUEST_DEPTH), true));
+        Object value = decode(JsonToCbor.convert(requestShape, JsonTree.parse(json, MAX_REQUEST_DEPTH), true));
         if (value == null) {
             throw new InvalidJsonException(JsonPath.ROOT, "must not be null");
         }
@@ -104,7 +110,7 @@ public final class JsonCodec {
 
     /** Decodes a reply, which may have unknown or missing components because it may come from another release. */
     public @Nullable Object readLeniently(byte[] json) {
-        return decode(JsonToCbor.convert(shape, JsonTree.parse(json, MAX_REPLY_DEPTH), false));
+        return decode(JsonToCbor.convert(replyShape, JsonTree.parse(json, MAX_REPLY_DEPTH), false));
     }
 
     /** Runs the application's constructors, and the methods that sets and maps call, which may throw anything. */

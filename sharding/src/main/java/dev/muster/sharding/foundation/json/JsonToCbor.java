@@ -17,6 +17,7 @@ import java.net.URI;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -84,7 +85,7 @@ final class JsonToCbor {
             object.remove(
                     Union.TYPE_PROPERTY, struct.name()); // The events of routes name a subtype wherever it occurs.
             out.writeStartObject();
-            writeProperties(struct.properties(), object, path);
+            writeProperties(struct, object, path);
             out.writeEndObject();
         } else if (shape instanceof Union union) {
             writeVariant(union, requireObject(value, path), path);
@@ -225,6 +226,9 @@ final class JsonToCbor {
         Set<Object> keys = new HashSet<>();
         out.writeStartObject();
         for (Map.Entry<String, @Nullable Object> entry : entries.entrySet()) {
+            if (!dictionary.admitsKey().test(entry.getKey())) {
+                continue;
+            }
             JsonPath entryPath = path.property(entry.getKey());
             if (!keys.add(parseKey(dictionary.key(), entry.getKey(), entryPath))) {
                 throw new InvalidJsonException(entryPath, "is another spelling of an earlier key");
@@ -268,7 +272,7 @@ final class JsonToCbor {
         if (variant instanceof ValueShape.Struct struct) {
             out.writeStartObject();
             out.writeStringField(Union.TYPE_PROPERTY, String.valueOf(name));
-            writeProperties(struct.properties(), object, path);
+            writeProperties(struct, object, path);
             out.writeEndObject();
         } else {
             requireKnownProperties(Set.of(Union.ENUM_PROPERTY), object, path);
@@ -279,10 +283,18 @@ final class JsonToCbor {
         }
     }
 
-    private void writeProperties(
-            Map<String, ValueShape.Property> declared, Map<String, @Nullable Object> object, JsonPath path)
+    /** Like Jackson, it drops a hidden property, so that a caller can send back an object that it has received. */
+    private void writeProperties(ValueShape.Struct struct, Map<String, @Nullable Object> object, JsonPath path)
             throws IOException {
+        Map<String, ValueShape.Property> declared = struct.properties();
+        struct.hidden().keySet().forEach(object::remove);
         requireKnownProperties(declared.keySet(), object, path);
+        for (Map.Entry<String, ValueShape.Property> hidden : struct.hidden().entrySet()) {
+            if (hidden.getValue().isRequired()) {
+                out.writeFieldName(hidden.getKey());
+                writeEmpty(hidden.getValue().shape());
+            }
+        }
         for (Map.Entry<String, ValueShape.Property> property : declared.entrySet()) {
             String name = property.getKey();
             if (object.containsKey(name)) {
@@ -291,6 +303,24 @@ final class JsonToCbor {
             } else if (isStrict && property.getValue().isRequired()) {
                 throw new InvalidJsonException(path.property(name), "is missing");
             }
+        }
+    }
+
+    /** A hidden Kotlin property that is not nullable and has no default needs some value. */
+    private void writeEmpty(ValueShape shape) throws IOException {
+        if (shape instanceof ValueShape.Sequence) {
+            write(shape, List.of(), JsonPath.ROOT);
+        } else if (shape instanceof ValueShape.Dictionary) {
+            write(shape, Map.of(), JsonPath.ROOT);
+        } else if (shape instanceof Scalar scalar) {
+            switch (scalar) {
+                case STRING, BYTES -> writeScalar(scalar, "", JsonPath.ROOT);
+                case BOOLEAN -> out.writeBoolean(false);
+                case VOID, CHARACTER, UUID, JSON -> out.writeNull();
+                default -> out.writeNumber(0);
+            }
+        } else {
+            out.writeNull();
         }
     }
 

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The structure of a serializable type, as a graph that validators and schema generators can walk without reflection.
@@ -48,7 +49,11 @@ public sealed interface ValueShape {
     record Sequence(ValueShape element, boolean isSet) implements ValueShape {}
 
     /** A map. Its key is a string, an integer, a UUID, an enum or a {@link Text}. */
-    record Dictionary(ValueShape key, ValueShape value) implements ValueShape {}
+    record Dictionary(ValueShape key, ValueShape value, Predicate<String> admitsKey) implements ValueShape {
+        public Dictionary(ValueShape key, ValueShape value) {
+            this(key, value, any -> true);
+        }
+    }
 
     /**
      * A component of a record.
@@ -76,13 +81,31 @@ public sealed interface ValueShape {
 
         private final String name;
         private final String javaType;
+        private final Class<?> type;
         private final Map<String, Property> properties;
+        private final Map<String, Property> hidden;
 
-        /** Creates a view of {@code properties}, which the builder fills afterward. */
-        public Struct(String name, String javaType, Map<String, Property> properties) {
+        /** Creates a view of the maps, which the builder fills afterward. */
+        public Struct(
+                String name,
+                String javaType,
+                Class<?> type,
+                Map<String, Property> properties,
+                Map<String, Property> hidden) {
             this.name = name;
             this.javaType = javaType;
             this.properties = Collections.unmodifiableMap(properties);
+            this.type = type;
+            this.hidden = Collections.unmodifiableMap(hidden);
+        }
+
+        public Class<?> type() {
+            return type;
+        }
+
+        /** Returns the stored components that are not part of this JSON shape. */
+        public Map<String, Property> hidden() {
+            return hidden;
         }
 
         /** Returns the wire name, which other types may share. */

@@ -94,7 +94,7 @@ class ConversionsTest {
 
         assertThat(copy.at().getSeconds()).isEqualTo(7);
         assertThat(copy.path()).contains(Path.of("a"));
-        assertThat(new String(json.write(copy, false), UTF_8)).isEqualTo(MIXED);
+        assertThat(new String(json.write(copy, JsonDirection.REPLY), UTF_8)).isEqualTo(MIXED);
         assertThat(codec.encodesTo(copy, codec.encode(copy))).isTrue();
     }
 
@@ -138,7 +138,7 @@ class ConversionsTest {
                 .isNull();
         assertThat(((Customer) codec.decode(CanonicalEncoding.encode(codec, withoutTags))).getTags())
                 .isNull();
-        assertThat(new String(new JsonCodec(codec).write(withoutTags, true), UTF_8))
+        assertThat(new String(new JsonCodec(codec).write(withoutTags, JsonDirection.REQUEST), UTF_8))
                 .isEqualTo("{\"active\":false,\"tags\":null}");
     }
 
@@ -278,7 +278,7 @@ class ConversionsTest {
         Map<Seat, Payment> empty = (Map<Seat, Payment>) (Map<?, ?>) new UntypedMap();
 
         byte[] json = new JsonCodec(TypeCodec.of(Rooms.class))
-                .write(new Rooms(empty, List.of(empty), Optional.of(empty)), false);
+                .write(new Rooms(empty, List.of(empty), Optional.of(empty)), JsonDirection.REPLY);
 
         assertThat(new String(json, UTF_8)).isEqualTo("{\"main\":[],\"others\":[[]],\"spare\":[]}");
     }

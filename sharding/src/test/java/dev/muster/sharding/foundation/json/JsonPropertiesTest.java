@@ -164,7 +164,12 @@ class JsonPropertiesTest {
             mutateParts(
                     variant instanceof ValueShape.Struct
                             ? variant
-                            : new ValueShape.Struct("", "", Map.of("value", new ValueShape.Property(variant, false))),
+                            : new ValueShape.Struct(
+                                    "",
+                                    "",
+                                    Object.class,
+                                    Map.of("value", new ValueShape.Property(variant, false)),
+                                    Map.of()),
                     value,
                     path);
         } else if (shape instanceof ValueShape.Struct struct) {

@@ -1,0 +1,107 @@
+package dev.muster.sharding.foundation.codec;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.Wire;
+import dev.muster.sharding.foundation.json.JsonCodec;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class WebAnnotationsTest {
+    sealed interface Party {}
+
+    record Person(String name, @Wire("hash") String passwordHash) implements Party {}
+
+    record Team(
+            @JsonIgnoreProperties("passwordHash") Optional<Party> lead,
+            @JsonIgnoreProperties("passwordHash") Map<Person, Party> deputies) {}
+
+    @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
+    @JsonIgnoreProperties("tax_id")
+    record Renamed(
+            String taxId,
+            @JsonProperty("full_name") @JsonAlias("n") String name,
+            @JsonProperty(value = "age", required = true) int age) {}
+
+    enum Color {
+        @JsonProperty("red")
+        RED
+    }
+
+    static final class Undeclared {
+        public String name = "ann";
+
+        @JsonIgnore
+        public String secret = "secret";
+    }
+
+    static final class Opaque {}
+
+    @Test
+    void a_filter_reaches_through_optionals_sealed_types_and_record_keys() throws IOException {
+        Person ann = new Person("ann", "secret");
+        Team team = new Team(Optional.of(ann), Map.of(ann, ann));
+
+        assertThat(new JsonCodec(TypeCodec.of(Team.class)).write(team, JsonDirection.REPLY))
+                .asString(UTF_8)
+                .contains("ann")
+                .doesNotContain("secret");
+        assertThat(stream(team)).contains("ann").doesNotContain("secret");
+    }
+
+    @Test
+    void a_property_is_hidden_by_the_name_that_a_naming_strategy_gives_it() throws IOException {
+        assertThat(stream(new Renamed("secret", "ann", 1))).isEqualTo("{\"name\":\"ann\",\"age\":1}");
+    }
+
+    @Test
+    void an_error_does_not_list_hidden_properties() {
+        assertThatThrownBy(() -> new JsonCodec(TypeCodec.of(Renamed.class)).readStrictly("{\"x\":1}".getBytes(UTF_8)))
+                .hasMessageEndingWith("the fields are name, age");
+    }
+
+    @Test
+    void annotations_without_an_effect_are_reported() {
+        assertThat(UnusedAnnotations.find(Renamed.class))
+                .containsExactly(
+                        "@JsonAlias on name", "@JsonNaming on Renamed", "@JsonProperty(\"full_name\") on name");
+        assertThat(UnusedAnnotations.find(Color.class)).containsExactly("@JsonProperty(\"red\") on RED");
+        assertThat(UnusedAnnotations.find(Team.class)).isEmpty();
+    }
+
+    @Test
+    void a_stream_hides_the_properties_of_an_undeclared_class() throws IOException {
+        assertThat(stream(new Undeclared())).isEqualTo("{\"name\":\"ann\"}");
+    }
+
+    @Test
+    void a_stream_refuses_a_class_that_would_be_an_empty_object() {
+        assertThatThrownBy(() -> stream(Set.of(new Opaque()))).hasMessageContaining("Opaque has no JSON form");
+    }
+
+    @Test
+    void a_streamed_context_has_its_entries() throws IOException {
+        assertThat(stream(List.of(RequestContext.of("user", "ann")))).isEqualTo("[{\"user\":\"ann\"}]");
+    }
+
+    private static String stream(Object value) throws IOException {
+        StringWriter text = new StringWriter();
+        JsonEncoder.write(new JsonFactory().createGenerator(text), value);
+        return text.toString();
+    }
+}
