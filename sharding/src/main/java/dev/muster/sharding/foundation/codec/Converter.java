@@ -34,9 +34,9 @@ interface Converter {
         return toSupported(value);
     }
 
-    /** Returns whether {@code equals} is known to compare all the data of a value. */
-    default boolean hasExactEquals() {
-        return false;
+    /** Compares what two equal encodings cannot show. An implementation may throw to explain a difference. */
+    default boolean isRestored(Object original, Object decoded) {
+        return true;
     }
 
     /**

@@ -51,6 +51,16 @@ final class FieldComparison {
         }
     };
 
+    /** Whether a class is a Protobuf message or a JSON tree, whichever converter it has. */
+    private static final ClassValue<Boolean> HAS_EXACT_EQUALS = new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+            return type.getName().equals("com.google.protobuf.AbstractMessageLite")
+                    || JsonNodeConverter.isNodeClass(type)
+                    || (type.getSuperclass() != null && get(type.getSuperclass()));
+        }
+    };
+
     /** The objects that are being compared. Meeting one again closes a cycle. */
     private final Set<Object> path = Collections.newSetFromMap(new IdentityHashMap<>());
 
@@ -163,9 +173,7 @@ final class FieldComparison {
         }
         // The JDK keeps state in transient fields, as Date does, and Protobuf caches sizes in ordinary ones.
         Optional<List<Field>> fields = FIELDS.get(first.getClass());
-        if (fields.isEmpty()
-                || extendsJdkClass(first.getClass())
-                || (converter != null && converter.hasExactEquals())) {
+        if (fields.isEmpty() || extendsJdkClass(first.getClass()) || HAS_EXACT_EQUALS.get(first.getClass())) {
             return first.equals(second);
         } else if (first.getClass() != second.getClass() && !first.equals(second)) {
             return false;

@@ -63,11 +63,6 @@ record JsonNodeConverter(Class<?> nodeClass, Class<?> actualType) implements Con
     }
 
     @Override
-    public boolean hasExactEquals() {
-        return true;
-    }
-
-    @Override
     public JavaType supportedType(JavaType declared) {
         return WireCodec.typeFactory().constructType(String.class);
     }
@@ -113,11 +108,35 @@ record JsonNodeConverter(Class<?> nodeClass, Class<?> actualType) implements Con
     private static String write(Object value, boolean isSorted) {
         StringWriter text = new StringWriter();
         try (JsonGenerator out = JSON.createGenerator(text)) {
-            write(value instanceof JsonNode node ? node : parse(value.toString()), isSorted, out);
+            write(value instanceof JsonNode node ? node : fromJackson3(value), isSorted, out);
         } catch (IOException overLimit) {
             throw new UnserializableMessage("a JsonNode cannot be written: " + overLimit.getMessage(), overLimit);
         }
         return text.toString();
+    }
+
+    private static JsonNode fromJackson3(Object tree) {
+        JsonNode parsed = parse(tree.toString()); // This limits the depth.
+        requirePlainJson(tree);
+        return parsed;
+    }
+
+    /** The text of a Jackson 3 tree has strings, nulls or objects in place of the nodes that JSON lacks. */
+    private static void requirePlainJson(Object node) {
+        String kind = node.getClass().getSimpleName();
+        switch (kind) {
+            case "BinaryNode", "POJONode", "MissingNode" -> throw newRefusal(kind);
+            case "DoubleNode", "FloatNode" -> {
+                if (node.toString().startsWith("\"")) {
+                    throw newRefusal("number that is not finite");
+                }
+            }
+            default -> ((Iterable<?>) node).forEach(JsonNodeConverter::requirePlainJson);
+        }
+    }
+
+    private static UnserializableMessage newRefusal(String part) {
+        return new UnserializableMessage("a JsonNode contains a " + part + ", which JSON cannot represent");
     }
 
     private static void write(JsonNode node, boolean isSorted, JsonGenerator out) throws IOException {
@@ -141,11 +160,10 @@ record JsonNodeConverter(Class<?> nodeClass, Class<?> actualType) implements Con
         } else if (node.isNull() || node.isBoolean() || isFiniteNumber(node)) {
             out.writeRawValue(node.asText());
         } else {
-            throw new UnserializableMessage("a JsonNode contains a "
-                    + (node.isNumber()
+            throw newRefusal(
+                    node.isNumber()
                             ? "number that is not finite"
-                            : node.getClass().getSimpleName())
-                    + ", which JSON cannot represent");
+                            : node.getClass().getSimpleName());
         }
     }
 

@@ -39,7 +39,12 @@ record ProtobufConverter(Class<?> type, @Nullable Parser<?> parser) implements C
     }
 
     @Override
-    public boolean hasExactEquals() {
+    public boolean isRestored(Object original, Object decoded) {
+        if (!original.equals(decoded)) {
+            String reason = "a " + type.getSimpleName()
+                    + " differs after it is parsed. If it has an extension, declare a conversion to byte[] that parses with your ExtensionRegistry";
+            throw new UnserializableMessage(reason, new IllegalArgumentException(reason));
+        }
         return true;
     }
 

@@ -82,7 +82,9 @@ final class ReadBackComparison {
             return json.isSame(before, after);
         } else if (converter != null) {
             Converter other = Converters.findForValue(after);
-            return other != null && isSame(converter.toSupported(before), other.toSupported(after));
+            return other != null
+                    && isSame(converter.toSupported(before), other.toSupported(after))
+                    && converter.isRestored(before, after);
         } else if (before.getClass() == after.getClass() && Component.isRecordLike(before.getClass())) {
             return owners == null ? hasSameComponents(before, after) : hasSameState(before, after, owners);
         }

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonPOJOBuilder;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.jsontype.impl.LaissezFaireSubTypeValidator;
+import com.google.protobuf.UInt32Value;
 import dev.muster.sharding.Conversion;
 import dev.muster.sharding.ConversionProvider;
 import dev.muster.sharding.WireBean;
@@ -34,6 +35,7 @@ public final class ExistingClasses implements ConversionProvider {
                         MoneyValue.class,
                         money -> new MoneyValue(money.cents, "EUR"),
                         value -> new Money(value.cents())),
+                Conversion.of(UInt32Value.class, Integer.class, UInt32Value::getValue, UInt32Value::of),
                 Conversion.of(Sku.class, String.class, Sku::format, Sku::parse),
                 Conversion.of(Path.class, String.class, Path::toString, Path::of),
                 Conversion.of(Pattern.class, String.class, Pattern::pattern, Pattern::compile)
