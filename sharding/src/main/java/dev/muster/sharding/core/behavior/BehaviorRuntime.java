@@ -153,7 +153,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
 
     @Override
     public Object state() {
-        return behavior.state();
+        return behavior.exposeState();
     }
 
     @Override

@@ -74,6 +74,8 @@ public final class EntityBehavior {
     private @Nullable FeatureSource features;
     private long handlerCount;
     private boolean isEvaluatingQuery;
+    private boolean appliesInPlace;
+    private StateGuard stateGuard = StateGuard.NONE;
 
     public EntityBehavior(String typeName, Runnable onActivate, Runnable onPassivate) {
         this.handlers = new HandlerRegistry(typeName);
@@ -256,6 +258,29 @@ public final class EntityBehavior {
                     handlers.typeName() + " has no state because it is not a persistent entity");
         }
         return state;
+    }
+
+    public void setStateGuard(StateGuard guard) {
+        stateGuard = guard;
+    }
+
+    /** Returns the state to the entity's own code, which may change it in place. */
+    Object exposeState() {
+        Object current = state();
+        if (isActivating || sideEffects.isHandlerRunning()) {
+            stateGuard.beforeUse(current, isActivating);
+        }
+        return current;
+    }
+
+    /** Returns the state without what handlers have changed in place and not stored. */
+    public Object committedState() {
+        return stateGuard.committedState(state());
+    }
+
+    /** Returns whether {@code apply} has ever returned its argument, as it does when it changes the state in place. */
+    public boolean appliesInPlace() {
+        return appliesInPlace;
     }
 
     /** Replaces the current state with a stored state or snapshot during recovery. */
@@ -696,6 +721,7 @@ public final class EntityBehavior {
             return List.of(BehaviorOutput.ofReply(reply.value()));
         }
         if (effect instanceof Effect.Reject<?> reject) {
+            state = state == null ? null : committedState();
             return List.of(new BehaviorOutput.Reject(
                     reject.code(), Objects.requireNonNullElse(reject.reason(), "no reason was given")));
         }
@@ -743,6 +769,7 @@ public final class EntityBehavior {
         return next;
     }
 
+    @SuppressWarnings("ReferenceEquality") // Identity shows a change in place.
     private Object stateAfterEvent(Object before, Object event) {
         if (applyEvent == null) {
             throw new IllegalStateException(
@@ -753,6 +780,7 @@ public final class EntityBehavior {
             throw new IllegalStateException("apply of " + handlers.typeName() + " must not return null, did for "
                     + event.getClass().getSimpleName());
         }
+        appliesInPlace |= after == before;
         return after;
     }
 

@@ -166,7 +166,7 @@ final class Commit {
         } else {
             bytes += deliveryBytes() - (protocol().isDurable() ? write.bytes() : 0); // Only the last state counts.
             addWrite(turn, write);
-            instance.storage().dropBackup();
+
             applyDeliveryChanges();
             result = turn.runInScope(instance.behavior()::acceptWrite);
         }
@@ -193,6 +193,7 @@ final class Commit {
     /** The tracker must still hold the changes of the write as pending. */
     private void addWrite(Turn turn, EncodedWrite write) {
         turn.observation().recordWriteSize(write.bytes());
+        instance.storage().onWriteAccepted();
         if (protocol().isDurable()) {
             writes.clear();
         }

@@ -48,6 +48,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         this.turns = new TurnRunner(this);
         this.behavior = typeContext().createBehavior(mailbox.entityId());
         behavior.setFeatures(this);
+        behavior.setStateGuard(storage.stateGuard());
         UpdateLog topicLog = behavior.topicLog();
         if (topicLog != null) {
             topicLog.chargeTo(mailbox.entities().budget());

@@ -4,6 +4,7 @@ import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.StateGuard;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.foundation.codec.Envelope;
@@ -155,7 +156,11 @@ public interface EntityStorage {
     default void backUpState(Instance instance) {}
 
     /** Is called when the write that is being prepared can no longer be discarded, although it has not started. */
-    default void dropBackup() {}
+    default void onWriteAccepted() {}
+
+    default StateGuard stateGuard() {
+        return StateGuard.NONE;
+    }
 
     /** Returns one write that stores what the given ones would store one after the other. */
     default EncodedWrite combine(List<EncodedWrite> writes) {

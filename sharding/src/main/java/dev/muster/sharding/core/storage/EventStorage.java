@@ -2,9 +2,8 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.membership.store.RejectedWriteException;
 import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
-import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.StateGuard;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.delivery.StoredReply;
@@ -48,8 +47,8 @@ final class EventStorage implements EntityStorage {
     /** The number of the last entry, including those of a write that is in progress. */
     private long lastSequenceNr;
 
-    /** Undoes {@code apply} for the write that is being prepared. Null unless that write may still be discarded. */
-    private @Nullable Consumer<EntityBehavior> undoApply;
+    /** Null if the type of the state is immutable. */
+    private final @Nullable EventStateGuard guard;
 
     private @Nullable UnreadableData unreadableData;
     private boolean isErasing;
@@ -59,6 +58,7 @@ final class EventStorage implements EntityStorage {
         this.type = type;
         this.store = store;
         this.budget = budget;
+        this.guard = type.protocol().hasMutableState() ? new EventStateGuard(type.protocol()) : null;
     }
 
     @Override
@@ -116,10 +116,7 @@ final class EventStorage implements EntityStorage {
         if (!changes.isEmpty()) {
             stored.add(new StoredDeliveryState(changes));
         }
-        return new EncodedWrite(bytes, stored, () -> {
-            dropBackup();
-            append(stored);
-        });
+        return new EncodedWrite(bytes, stored, () -> append(stored));
     }
 
     /** The result has the form of any other write: its events, and then one entry with all other changes. */
@@ -147,30 +144,28 @@ final class EventStorage implements EntityStorage {
     }
 
     @Override
-    public void dropBackup() {
-        undoApply = null;
+    public StateGuard stateGuard() {
+        return guard == null ? StateGuard.NONE : guard;
+    }
+
+    @Override
+    public void onWriteAccepted() {
+        if (guard != null) {
+            guard.onWriteAccepted();
+        }
     }
 
     @Override
     public void backUpState(Instance instance) {
-        if (type.protocol().hasMutableState()) {
-            try {
-                undoApply = new StateBackup(
-                        type.protocol(),
-                        type.protocol().encodeState(instance.behavior().state()))::restore;
-            } catch (UnserializableMessage unserializable) { // Such an entity works without snapshots.
-                undoApply = behavior -> {
-                    throw unserializable;
-                };
-            }
+        if (guard != null) {
+            guard.beforeApply(instance.behavior().state());
         }
     }
 
     @Override
     public void restoreCommittedState(Instance instance) {
-        if (undoApply != null) {
-            undoApply.accept(instance.behavior());
-            undoApply = null;
+        if (guard != null) {
+            instance.behavior().restoreState(guard.undo(instance.behavior().state()));
         }
     }
 

@@ -214,7 +214,11 @@ final class SnapshotWriter {
         DeliveryTracker tracker = instance.trackerIfPresent();
         try {
             return new StoredState(
-                    storage.type().protocol().encodeState(instance.behavior().state()),
+                    storage.type()
+                            .protocol()
+                            .encodeState(
+                                    instance.behavior().state(),
+                                    instance.behavior().appliesInPlace()),
                     EntityGenerations.addErasureTo(
                             counter().addCheckpointsTo(tracker == null ? DeliveryRecord.EMPTY : tracker.snapshot()),
                             erasedAtNr));

@@ -3,6 +3,7 @@ package dev.muster.sharding.core.storage;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.StateFence;
+import dev.muster.sharding.core.behavior.StateGuard;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.lifecycle.StoreResult;
@@ -14,6 +15,7 @@ import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -26,7 +28,7 @@ import org.slf4j.Logger;
  * so the store rejects it if another writer came in between. A workflow with a large fan-out writes through a
  * {@link PatchLog} instead.
  */
-final class StateStorage implements EntityStorage {
+final class StateStorage implements EntityStorage, StateGuard {
     private static final Logger LOG = OneLineLogger.of(StateStorage.class);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
@@ -44,8 +46,11 @@ final class StateStorage implements EntityStorage {
 
     /** The state of the last write or of the recovery. */
     private @Nullable Object lastState;
-    /** Null if no state is stored, or if its type is immutable. */
+    /** Null if the type of the state is immutable, or if the state has been neither stored nor used. */
     private @Nullable StateBackup backup;
+
+    /** Whether {@code onActivate} may have prepared the state in place, which a rejection must not undo. */
+    private boolean isBackupStale;
 
     /** The most recent patch log, which may have ended. */
     private @Nullable PatchLog patchLog;
@@ -55,14 +60,15 @@ final class StateStorage implements EntityStorage {
     /** The state before recovery, by which a reset is recognized. Null unless a durable entity has recovered unknown components. */
     private @Nullable Object initialState;
 
-    /** The last state that was encoded, which the next member of a group continues before it is stored. */
-    private @Nullable MergedState lastEncoded;
+    /** The state of the write that is being prepared, which may still be discarded. */
+    private @Nullable PreparedState prepared;
 
     private @Nullable Instance instance;
     private boolean hasLoggedRefusal;
     private volatile boolean isClosed;
 
-    private record MergedState(Object state, @Nullable EncodedValue merged) {}
+    private record PreparedState(
+            EncodedValue encoded, @Nullable EncodedValue merged) {}
 
     StateStorage(Client entity, TypeStorage type, SystemStore system, Platform platform) {
         this.platform = platform;
@@ -108,22 +114,44 @@ final class StateStorage implements EntityStorage {
         EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
         EncodedValue merged = keepUnknownComponents(state, encoded);
         StoredState stored = new StoredState(merged == null ? encoded : merged, deliveryState.get());
-        lastEncoded = storedWithUnknown == null ? null : new MergedState(state, merged);
-        Supplier<CompletableFuture<?>> write = () -> {
-            storedWithUnknown = merged;
-            return write(state, stored);
-        };
+        prepared = new PreparedState(encoded, merged);
+        Supplier<CompletableFuture<?>> write = () -> write(state, stored);
         return new EncodedWrite(
                 stored.state().cbor().size(),
                 () -> reportWhenComplete(
                         type.rollout().narrowerReaders().startWrite(() -> Stream.of(stored.state()), write)));
     }
 
-    @SuppressWarnings("ReferenceEquality") // A write that was discarded leaves the entity with its previous object.
+    @Override
+    public void onWriteAccepted() {
+        PreparedState accepted = Objects.requireNonNull(prepared);
+        prepared = null;
+        storedWithUnknown = accepted.merged();
+        backUp(accepted.encoded());
+    }
+
+    /** The handlers of a process are Muster's own, and change nothing in place. */
+    @Override
+    public StateGuard stateGuard() {
+        return type.protocol().hasMutableState() && type.protocol().process() == null ? this : StateGuard.NONE;
+    }
+
+    @Override
+    public void beforeUse(Object state, boolean isActivating) {
+        if (!isActivating && (backup == null || isBackupStale)) {
+            StateBackup taken = StateBackup.of(type.protocol(), state, null);
+            backup = taken == null ? backup : taken;
+        }
+        isBackupStale = isActivating;
+    }
+
+    @Override
+    public Object committedState(Object current) {
+        return backup == null || isBackupStale ? current : backup.restore(current);
+    }
+
     private @Nullable EncodedValue keepUnknownComponents(Object state, EncodedValue next) {
-        boolean isContinued =
-                lastEncoded != null && instance != null && instance.behavior().state() == lastEncoded.state();
-        EncodedValue previous = lastEncoded != null && isContinued ? lastEncoded.merged() : storedWithUnknown;
+        EncodedValue previous = storedWithUnknown;
         try {
             return previous == null
                     ? null
@@ -153,7 +181,7 @@ final class StateStorage implements EntityStorage {
     @Override
     public void erase() {
         storedWithUnknown = null;
-        lastEncoded = null;
+
         PatchLog log = activeLog();
         reportWhenComplete(
                 log == null
@@ -164,7 +192,7 @@ final class StateStorage implements EntityStorage {
     @Override
     public void restoreCommittedState(Instance instance) {
         if (backup != null) {
-            backup.restore(instance.behavior());
+            instance.behavior().restoreState(committedState(instance.behavior().state()));
         } else if (type.protocol().hasMutableState()) {
             instance.behavior().restoreState(instance.newInitialState());
         }
@@ -182,14 +210,14 @@ final class StateStorage implements EntityStorage {
         return initialState != null && type.protocol().isSameState(initialState, state);
     }
 
-    private void setLastState(Object state, StoredState stored) {
-        lastState = state;
-        backup = type.protocol().hasMutableState() ? new StateBackup(type.protocol(), stored.state()) : null;
+    private void backUp(EncodedValue committed) {
+        isBackupStale = false;
+        backup = type.protocol().hasMutableState() ? new StateBackup(type.protocol(), committed, null) : null;
     }
 
     private CompletableFuture<?> write(Object state, StoredState stored) {
         Object previous = lastState;
-        setLastState(state, stored);
+        lastState = state;
         PatchLog log = activeLog();
         boolean usesLog = PatchPolicy.usesLog(previous, state, stored.deliveryState(), log != null);
         if (log == null) {
@@ -272,7 +300,8 @@ final class StateStorage implements EntityStorage {
                 ? instance.behavior().state()
                 : null;
         Object state = decoded.valueEvenIfPartial();
-        setLastState(state, stored);
+        lastState = state;
+        backUp(stored.state());
         instance.behavior().restoreState(state);
         instance.restoreDeliveryState(stored.deliveryState());
     }

@@ -1,6 +1,8 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.membership.log.MutedThreads;
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.UnserializableMessage;
@@ -14,8 +16,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * The protocol of one entity type: the allowlist of its requests, replies, events and state, with their codecs.
@@ -25,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * and store these lines to compare releases, so their format must not change.
  */
 public final class TypeProtocol {
+    private static final Logger LOG = OneLineLogger.of(TypeProtocol.class);
+
+    private final AtomicBoolean hasWarnedOfSharing = new AtomicBoolean();
     private final String name;
     private final RequestTypes requests;
     private final Set<Class<?>> immutableRequests = new HashSet<>();
@@ -457,17 +464,37 @@ public final class TypeProtocol {
         return stored;
     }
 
+    /** Encodes the state of an entity that is not a process. See {@link StateStructure} for the second parameter. */
+    public EncodedValue encodeState(Object value, boolean isChangedInPlace) {
+        EncodedValue encoded = states.encodeCurrent(name, value);
+        if (hasMutableState) {
+            StateStructure.of(value, isChangedInPlace)
+                    .findLoss(() -> decodeState(encoded).valueEvenIfPartial())
+                    .ifPresent(this::onLoss);
+        }
+        return encoded;
+    }
+
+    /** A skipped snapshot only costs time, but a refused save would break a program that never changes the bean. */
+    private void onLoss(StateStructure.Loss loss) {
+        if (!(isDurable && loss.mayBeHarmless())) {
+            throw new UnserializableMessage("the state of " + name + " would not be read back whole: " + loss.text());
+        } else if (!hasWarnedOfSharing.getAndSet(true)) {
+            LOG.warn(MutedThreads.NEVER_MUTED, "In the state of [{}], {}", name, loss.text());
+        }
+    }
+
     public EncodedValue encodeState(Object value) {
         if (process == null) {
-            return states.encodeCurrent(name, value);
+            return encodeState(value, false);
         }
         process.requireReadable(value);
         return states.encodeCurrent(name, value, TypeCodec::encodeReadable);
     }
 
-    /** Encodes a state only to show or measure it, so it need not be read back whole. */
+    /** Encodes a state only to show, measure or compare it, so it need not be read back whole. */
     public EncodedValue encodeStateUnchecked(Object value) {
-        return states.encodeCurrent(name, value, TypeCodec::encode);
+        return states.encodeCurrent(name, value, TypeCodec::encodeReadable);
     }
 
     /** Returns whether two states have the same content, whatever their {@code equals} does; false if one cannot be encoded. */

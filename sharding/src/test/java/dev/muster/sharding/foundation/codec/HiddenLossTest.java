@@ -1,0 +1,115 @@
+package dev.muster.sharding.foundation.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.DescriptorProtos;
+import com.google.protobuf.DescriptorProtos.FeatureSet;
+import com.google.protobuf.JavaFeaturesProto;
+import com.google.protobuf.UInt32Value;
+import dev.muster.sharding.WireBean;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/** Covers the losses that two equal encodings do not show. */
+class HiddenLossTest {
+    @WireBean
+    public static class Term {
+        public long cents;
+    }
+
+    record Terms(List<Term> all, Optional<Term> current) {}
+
+    record Lists(List<String> first, List<String> second) {}
+
+    record Prices(Map<String, Long> byName) {}
+
+    record SortingPrices(Map<String, Long> byName) {
+        SortingPrices {
+            byName = sorted(String.CASE_INSENSITIVE_ORDER, byName);
+        }
+    }
+
+    @Test
+    void a_bean_that_a_state_reaches_twice_is_a_loss() {
+        Term term = new Term();
+
+        assertThat(findLoss(new Terms(List.of(term), Optional.of(term)), false).orElseThrow())
+                .contains("current of", "reaches twice");
+        assertThat(findLoss(new Terms(List.of(term), Optional.of(new Term())), false))
+                .isEmpty();
+    }
+
+    @Test
+    void a_shared_list_is_a_loss_only_if_it_may_be_changed_in_place() {
+        List<String> shared = new ArrayList<>();
+
+        assertThat(findLoss(new Lists(shared, shared), true)).isPresent();
+        assertThat(findLoss(new Lists(shared, shared), false)).isEmpty();
+        assertThat(findLoss(new Lists(List.of(), List.of()), true)).isEmpty();
+    }
+
+    @Test
+    void a_comparator_is_a_loss_unless_its_effect_is_restored() {
+        Map<String, Long> prices = Map.of("Tea", 3L, "milk", 2L);
+
+        assertThat(findLoss(new Prices(sorted(String.CASE_INSENSITIVE_ORDER, prices)), false)
+                        .orElseThrow())
+                .contains("byName of", "comparator");
+        assertThat(findLoss(new SortingPrices(prices), true)).isEmpty();
+        assertThat(findLoss(new Prices(sorted(Comparator.reverseOrder(), prices)), false))
+                .isEmpty();
+    }
+
+    @Test
+    void a_protobuf_extension_is_refused() {
+        assertThat(DescriptorProtos.getDescriptor().getMessageTypes()).isNotEmpty(); // Protobuf needs this order.
+        assertThat(JavaFeaturesProto.getDescriptor().getExtensions()).isNotEmpty(); // Initializes them.
+        FeatureSet extended = FeatureSet.newBuilder()
+                .setExtension(JavaFeaturesProto.java_, JavaFeaturesProto.JavaFeatures.getDefaultInstance())
+                .build();
+
+        assertThatThrownBy(() -> TypeCodec.of(FeatureSet.class).encodeForStorage(extended))
+                .hasMessageContaining("extension");
+    }
+
+    @Test
+    void a_converted_protobuf_message_is_accepted_after_it_has_cached_its_size() {
+        UInt32Value message = UInt32Value.of(17);
+        TypeCodec codec = TypeCodec.of(UInt32Value.class);
+        assertThat(message.toByteArray()).isNotEmpty();
+
+        assertThat(codec.decode(codec.encodeForStorage(message))).isEqualTo(message);
+    }
+
+    @Test
+    void a_tree_of_jackson_3_that_json_cannot_represent_is_refused() {
+        JsonNodeFactory nodes = JsonNodeFactory.instance;
+        TypeCodec codec = TypeCodec.of(JsonNode.class);
+
+        assertThatThrownBy(() -> codec.encode(nodes.arrayNode().add(Double.NaN)))
+                .hasMessageContaining("not finite");
+        assertThatThrownBy(() -> codec.encode(nodes.objectNode().put("image", new byte[1])))
+                .hasMessageContaining("BinaryNode");
+    }
+
+    private static Map<String, Long> sorted(Comparator<String> comparator, Map<String, Long> entries) {
+        Map<String, Long> sorted = new TreeMap<>(comparator);
+        sorted.putAll(entries);
+        return sorted;
+    }
+
+    private static Optional<String> findLoss(Object state, boolean isChangedInPlace) {
+        TypeCodec codec = TypeCodec.of(state.getClass());
+        return StateStructure.of(state, isChangedInPlace)
+                .findLoss(() -> codec.decode(codec.encode(state)))
+                .map(StateStructure.Loss::text);
+    }
+}
