@@ -11,8 +11,8 @@ import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.core.storage.UnreadableData;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.InitialNotes;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
-import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.workflow.UnreadableWorkflows;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -173,7 +173,7 @@ public final class StoredEntityInspector {
     private static JsonValue toJson(EncodedValue encoded) {
         return new JsonValue(
                 encoded.name(),
-                WireCodec.readTree(encoded.cbor().bytes()),
+                InitialNotes.readTree(encoded.cbor().bytes()),
                 encoded.cbor().size());
     }
 }

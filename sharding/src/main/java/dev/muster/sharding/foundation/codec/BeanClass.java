@@ -1,65 +1,40 @@
 package dev.muster.sharding.foundation.codec;
 
-import com.fasterxml.jackson.annotation.JsonAutoDetect;
-import com.fasterxml.jackson.annotation.PropertyAccessor;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.annotation.JsonPOJOBuilder;
-import com.fasterxml.jackson.databind.cfg.ConstructorDetector;
-import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
-import com.fasterxml.jackson.databind.deser.CreatorProperty;
-import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
-import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
-import com.fasterxml.jackson.databind.deser.ValueInstantiator;
-import com.fasterxml.jackson.databind.deser.impl.SetterlessProperty;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMethod;
-import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
-import com.fasterxml.jackson.databind.introspect.AnnotatedWithParams;
-import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
-import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.muster.sharding.Conversion;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WireBean;
-import java.lang.invoke.MethodType;
-import java.lang.reflect.AccessibleObject;
+import dev.muster.sharding.foundation.codec.BeanProperties.Mutator;
+import dev.muster.sharding.foundation.codec.BeanProperties.Property;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
-import java.lang.reflect.Parameter;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reflective access to a JavaBean or Lombok class. Its components are the properties that a Jackson mapper can both read
- * and write, sorted by name, because reflection has no stable order.
+ * A JavaBean or Lombok class as the store sees it (ADR 97). Its components are the properties that Jackson both reads
+ * and writes, and its <em>internal fields</em>: all other fields that are not transient. A back reference, and an
+ * internal field of an unsupported type, are not stored, so the constructor or a setter must restore them.
  *
- * <p>The mapper only finds the getters, setters, constructor and builder. Values are encoded by their declared types,
- * as those of a record are. So the rules for releases cover each property, and nothing in the mapper's configuration
- * lets the data name a class. Thread safe.
+ * <p>{@link #restore} runs the constructor and the setters, because they rebuild what is not stored. It then assigns
+ * each stored value that they have not reproduced to its field. Thread safe.
  */
 final class BeanClass implements RecordLikeClass {
     private static final ClassValue<Boolean> IS_BEAN = new ClassValue<>() {
@@ -75,23 +50,13 @@ final class BeanClass implements RecordLikeClass {
     private static final ClassValue<BeanClass> CACHE = new ClassValue<>() {
         @Override
         protected BeanClass computeValue(Class<?> type) {
-            ObjectMapper mapper =
-                    Mappers.declarationsFor(type).find(type) instanceof Conversion.Bean bean ? bean.mapper() : null;
-            try {
-                return new BeanClass(type, mapper == null ? createDefaultMapper(type) : mapper);
-            } catch (JsonMappingException | ReflectiveOperationException | RuntimeException failure) {
-                String reason = failure instanceof JsonMappingException invalid
-                        ? invalid.getOriginalMessage()
-                        : failure.getMessage();
-                throw new IllegalArgumentException(
-                        WireNames.displayName(type) + " cannot be serialized as a bean: " + reason, failure);
-            }
+            return new BeanClass(type);
         }
     };
 
     private final Class<?> type;
     private final List<Component> components;
-    private final List<Mutator> mutators = new ArrayList<>();
+    private final List<Property> properties;
     /** The constructor or factory method of the bean, or of its builder. */
     private final Executable creator;
 
@@ -103,59 +68,19 @@ final class BeanClass implements RecordLikeClass {
     @SuppressWarnings("NullableOptional") // Null and empty have different meanings.
     private volatile @Nullable Optional<Object> blank;
 
-    /**
-     * How a component is set.
-     *
-     * @param member a setter or a field; null for a parameter of the creator
-     * @param unwrapsOptional whether only the getter uses an {@code Optional}
-     */
-    private record Mutator(@Nullable Member member, int creatorIndex, boolean unwrapsOptional) {}
-
-    private BeanClass(Class<?> type, ObjectMapper mapper) throws JsonMappingException, ReflectiveOperationException {
-
+    private BeanClass(Class<?> type) {
+        BeanProperties found = BeanProperties.of(type);
         this.type = type;
-        if (Modifier.isAbstract(type.getModifiers())
-                || Collection.class.isAssignableFrom(type)
-                || Map.class.isAssignableFrom(type)) {
-            throw new IllegalArgumentException("it is abstract or a collection; use Conversion.of(...)");
-        }
-        JavaType javaType = mapper.constructType(type);
-        BeanDescription written = mapper.getSerializationConfig().introspect(javaType);
-        if (written.findJsonValueAccessor() != null || written.findAnyGetter() != null) {
-            throw new IllegalArgumentException(
-                    "@JsonValue or @JsonAnyGetter hides its properties; use Conversion.of(...)");
-        }
-        DeserializationConfig config = mapper.getDeserializationConfig();
-        BeanDescription read = config.introspect(javaType);
-        Class<?> builder = read.findPOJOBuilder();
-        BeanDeserializerBase deserializer = findDeserializer(mapper, read, builder);
-        this.creator = findCreator(deserializer.getValueInstantiator());
-        this.buildMethod = builder == null ? null : findBuildMethod(config, builder, read);
-
-        Map<String, SettableBeanProperty> settable = new HashMap<>();
-        deserializer.properties().forEachRemaining(property -> settable.put(property.getName(), property));
-        List<BeanPropertyDefinition> properties = written.findProperties().stream()
-                .filter(property -> property.getAccessor() != null && isSettable(settable.get(property.getName())))
-                .sorted(Comparator.comparing(BeanPropertyDefinition::getName))
+        this.creator = found.creator();
+        this.buildMethod = found.buildMethod();
+        this.properties = found.list().stream()
+                .filter(property -> !property.isInternal() || property.isParameter() || canStore(property.component()))
                 .toList();
-        this.components = properties.stream()
-                .map(property -> new Component(
-                        type,
-                        property.getName(),
-                        makeAccessible(property.getAccessor().getMember()),
-                        "",
-                        Component.Presence.LENIENT))
-                .toList();
-        properties.forEach(property ->
-                mutators.add(toMutator(property, Objects.requireNonNull(settable.get(property.getName())))));
-        if (mutators.stream().filter(mutator -> mutator.member() == null).count() < creator.getParameterCount()) {
-            throw new IllegalArgumentException("a parameter of its constructor has no getter; add one");
-        }
-        List<String> names =
-                properties.stream().map(BeanPropertyDefinition::getInternalName).toList();
-        for (Field field : FieldComparison.instanceFieldsOf(type)) {
-            int index = names.indexOf(field.getName());
-            fields.put(makeAccessible(field), index < 0 ? Optional.empty() : Optional.of(components.get(index)));
+        this.components = properties.stream().map(Property::component).toList();
+        for (Property property : found.list()) {
+            if (property.field() != null) {
+                fields.put(property.field(), Optional.of(property.component()).filter(components::contains));
+            }
         }
     }
 
@@ -167,83 +92,37 @@ final class BeanClass implements RecordLikeClass {
         return CACHE.get(type);
     }
 
-    /** A mapper caches the classes that it has seen, so each bean has its own. */
-    static ObjectMapper createDefaultMapper(Class<?> type) {
-        // With USE_PROPERTIES_BASED, Jackson prefers any other constructor to the one without parameters.
-        boolean hasDefaultConstructor = Arrays.stream(type.getDeclaredConstructors())
-                .anyMatch(constructor -> constructor.getParameterCount() == 0);
-        return JsonMapper.builder()
-                .typeFactory(WireCodec.typeFactory())
-                .annotationIntrospector(new ParameterNames())
-                .constructorDetector(
-                        hasDefaultConstructor ? ConstructorDetector.DEFAULT : ConstructorDetector.USE_PROPERTIES_BASED)
-                .visibility(PropertyAccessor.CREATOR, JsonAutoDetect.Visibility.NON_PRIVATE)
-                .build();
-    }
-
-    /** The result is never resolved, so the mapper need not support the types of the properties. */
-    static BeanDeserializerBase findDeserializer(ObjectMapper mapper, BeanDescription bean, @Nullable Class<?> builder)
-            throws JsonMappingException {
-        DeserializationContext context = ((DefaultDeserializationContext) mapper.getDeserializationContext())
-                .createDummyInstance(mapper.getDeserializationConfig());
-        JsonDeserializer<?> found = builder == null
-                ? context.getFactory().createBeanDeserializer(context, bean.getType(), bean)
-                : context.getFactory().createBuilderBasedDeserializer(context, bean.getType(), bean, builder);
-        while (found != null && found.getDelegatee() != null) {
-            found = found.getDelegatee();
+    /** A field is a back reference if it has the class of its owner, or a type whose properties contain that class. */
+    private static boolean canStore(Component field) {
+        Class<?> owner = field.owner();
+        SchemaDescriber describer = SchemaDescriber.withoutInternalFields();
+        try {
+            describer.describe(field.resolveType(WireCodec.typeFactory().constructType(owner)), field.name());
+        } catch (IllegalArgumentException unsupported) {
+            return false;
         }
-        if (!(found instanceof BeanDeserializerBase deserializer)) {
-            throw new IllegalArgumentException("the mapper does not read it by its properties; use Conversion.of(...)");
-        }
-        return deserializer;
+        return field.type() != owner
+                && !describer.hasFoundInComponent(owner)
+                && !WireNames.droppedComponentsOf(owner).contains(field.name());
     }
 
-    private static Executable findCreator(ValueInstantiator instantiator) {
-        AnnotatedWithParams found = instantiator.canCreateFromObjectWith()
-                ? instantiator.getWithArgsCreator()
-                : instantiator.getDefaultCreator();
-        if (found == null) {
-            throw new IllegalArgumentException("Jackson finds no constructor for it; add one without parameters,"
-                    + " annotate one with @JsonCreator, or compile with -parameters");
-        }
-        return makeAccessible((Executable) found.getMember());
+    /** Returns whether the bean has a field of this name that is neither stored nor declared as dropped. */
+    boolean hasUnstoredField(String name) {
+        return !WireNames.droppedComponentsOf(type).contains(name)
+                && BeanProperties.of(type).list().stream()
+                        .anyMatch(
+                                property -> property.component().name().equals(name) && !properties.contains(property));
     }
 
-    private static Method findBuildMethod(DeserializationConfig config, Class<?> builder, BeanDescription bean)
-            throws NoSuchMethodException {
-        BeanDescription description = config.introspectForBuilder(config.constructType(builder), bean);
-        JsonPOJOBuilder.Value settings = description.findPOJOBuilderConfig();
-        String name = settings == null ? JsonPOJOBuilder.DEFAULT_BUILD_METHOD : settings.buildMethodName;
-        AnnotatedMethod method = description.findMethod(name, null);
-        if (method == null) {
-            throw new NoSuchMethodException("its builder has no method " + name);
-        }
-        return makeAccessible(method.getAnnotated());
+    boolean isInternal(int index) {
+        return properties.get(index).isInternal();
     }
 
-    private static boolean isSettable(@Nullable SettableBeanProperty property) {
-        return property != null && !(property instanceof SetterlessProperty);
-    }
-
-    private static Mutator toMutator(BeanPropertyDefinition getter, SettableBeanProperty property) {
-        Class<?> returned = getter.getAccessor().getType().getRawClass();
-        Class<?> accepted =
-                MethodType.methodType(property.getType().getRawClass()).wrap().returnType();
-        boolean unwraps = returned == Optional.class && accepted != Optional.class && accepted != Object.class;
-        if (!unwraps
-                && !accepted.isAssignableFrom(
-                        MethodType.methodType(returned).wrap().returnType())) {
-            throw new IllegalArgumentException("its property " + getter.getName() + " is read as "
-                    + returned.getSimpleName() + " but set as " + accepted.getSimpleName() + "; use one type");
-        }
-        return property instanceof CreatorProperty
-                ? new Mutator(null, property.getCreatorIndex(), unwraps)
-                : new Mutator(makeAccessible(property.getMember().getMember()), -1, unwraps);
-    }
-
-    private static <M extends Member> M makeAccessible(M member) {
-        ((AccessibleObject) member).setAccessible(true);
-        return member;
+    static boolean isInternalField(Class<?> type, String name) {
+        return isBean(type)
+                && of(type).properties.stream()
+                        .anyMatch(property -> property.isInternal()
+                                && property.component().name().equals(name));
     }
 
     @Override
@@ -254,12 +133,21 @@ final class BeanClass implements RecordLikeClass {
     /** A property that is not set keeps the value that the constructor or the builder has given it. */
     @Override
     public boolean hasDefault(int index) {
-        return mutators.get(index).member() != null;
+        return !properties.get(index).isParameter();
+    }
+
+    /** Compares with {@code equals}, on which the {@link CanonicalEncoding} depends. */
+    @Override
+    public boolean isDefault(Object owner, int index) {
+        return isInitial(owner, index, Objects::deepEquals);
+    }
+
+    boolean hasInitialContent(Object owner, int index) {
+        return isInitial(owner, index, BeanValues::hasSameContent);
     }
 
     /** Avoids passing the owner's values to another instance, whose setters or constructor may point them at it. */
-    @Override
-    public boolean isDefault(Object owner, int index) {
+    private boolean isInitial(Object owner, int index, BiPredicate<@Nullable Object, @Nullable Object> isSame) {
         Optional<Object> initial = blank;
         if (initial == null) {
             if (creator.getParameterCount() > 0 && holdsBeans(owner, other -> !hasDefault(other))) {
@@ -275,7 +163,7 @@ final class BeanClass implements RecordLikeClass {
         }
         Component component = components.get(index);
         try {
-            return Objects.deepEquals(component.readValue(initial.get()), component.readValue(owner));
+            return isSame.test(component.readValue(initial.get()), component.readValue(owner));
         } catch (IllegalStateException getterNeedsValue) {
             return false;
         }
@@ -301,33 +189,134 @@ final class BeanClass implements RecordLikeClass {
         }
     }
 
+    /** Creates a bean from a caller's input, which only its constructor, its builder and its setters receive. */
     @Override
     public Object create(@Nullable Object[] arguments, BitSet omitted) throws ReflectiveOperationException {
-        @Nullable Object[] parameters = new Object[creator.getParameterCount()];
-        for (int index = 0; index < arguments.length; index++) {
-            if (!hasDefault(index)) {
-                parameters[mutators.get(index).creatorIndex()] = argumentAt(arguments, index);
-            }
-        }
-        Object target = creator instanceof Constructor<?> constructor
-                ? constructor.newInstance(parameters)
-                : ((Method) creator).invoke(null, parameters);
+        Object target = instantiate(arguments);
         for (int index = omitted.nextClearBit(0); index < arguments.length; index = omitted.nextClearBit(index + 1)) {
-            target = set(target, index, argumentAt(arguments, index));
+            target = set(target, index, arguments[index]);
         }
         return buildMethod == null ? target : buildMethod.invoke(target);
     }
 
-    private @Nullable Object argumentAt(@Nullable Object[] arguments, int index) {
-        return mutators.get(index).unwrapsOptional() && arguments[index] instanceof Optional<?> optional
+    /**
+     * Recreates an encoded bean, whatever its setters do with the values.
+     *
+     * @param restored the beans of this decoding so far, each with the step that assigns its stored values again
+     */
+    Object restore(
+            @Nullable Object[] values, BitSet omitted, boolean[] isStored, IdentityHashMap<Object, Assignment> restored)
+            throws ReflectiveOperationException {
+        Map<Integer, ReflectiveOperationException> refusals = new HashMap<>();
+        Object target = instantiate(values);
+        for (int index = omitted.nextClearBit(0); index < values.length; index = omitted.nextClearBit(index + 1)) {
+            try {
+                target = set(target, index, values[index]);
+            } catch (InvocationTargetException refusal) {
+                refusals.put(index, refusal);
+            }
+        }
+        Object bean = buildMethod == null ? target : buildMethod.invoke(target);
+        List<Object> children = new ArrayList<>();
+        BeanValues.forEachBean(values, children::add);
+        Assignment assignment = () -> {
+            for (Object child : children) { // A setter may have stamped the beans that it was given.
+                restored.getOrDefault(child, () -> {}).run();
+            }
+            assignAll(bean, values, isStored);
+        };
+        assignment.run();
+        for (Map.Entry<Integer, ReflectiveOperationException> refused : refusals.entrySet()) {
+            if (!holds(bean, refused.getKey(), values[refused.getKey()])) {
+                throw refused.getValue();
+            }
+        }
+        restored.put(bean, assignment);
+        return bean;
+    }
+
+    @FunctionalInterface
+    interface Assignment {
+        void run() throws ReflectiveOperationException;
+    }
+
+    private void assignAll(Object bean, @Nullable Object[] values, boolean[] isStored)
+            throws ReflectiveOperationException {
+        for (int index = 0; index < values.length; index++) {
+            if (isStored[index] && properties.get(index).isInternal() && !holds(bean, index, values[index])) {
+                assign(bean, index, values[index]);
+            }
+        }
+        // Properties come last, because a release that lacks an internal field may have left that field outdated.
+        for (int index = 0; index < values.length; index++) {
+            if (isStored[index]
+                    && !holds(bean, index, values[index])
+                    && !assign(bean, index, values[index])
+                    && buildMethod == null) {
+                set(bean, index, values[index]);
+            }
+        }
+    }
+
+    private boolean holds(Object bean, int index, @Nullable Object value) {
+        try {
+            return BeanValues.hasSameContent(value, components.get(index).readValue(bean));
+        } catch (IllegalStateException getterNeedsValue) {
+            return false;
+        }
+    }
+
+    /** Returns false if the component has no field that can hold the value. */
+    private boolean assign(Object bean, int index, @Nullable Object value) throws IllegalAccessException {
+        Field field = properties.get(index).field();
+        if (field == null) {
+            return false;
+        }
+        Object content = value instanceof Optional<?> optional && field.getType() != Optional.class
                 ? optional.orElse(null)
-                : arguments[index];
+                : value;
+        boolean fits = content == null
+                ? !field.getType().isPrimitive()
+                : BeanProperties.wrap(field.getType()).isInstance(content);
+        if (fits) {
+            Object previous = field.get(bean);
+            field.set(bean, BeanValues.copyContainer(content));
+            if (!holds(bean, index, value)) {
+                field.set(bean, previous); // The getter converts the field, so only the setter can fill it.
+            }
+        }
+        return fits;
+    }
+
+    private Object instantiate(@Nullable Object[] arguments) throws ReflectiveOperationException {
+        @Nullable Object[] parameters = new Object[creator.getParameterCount()];
+        for (int index = 0; index < arguments.length; index++) {
+            Mutator mutator = properties.get(index).mutator();
+            if (mutator != null && mutator.member() == null) {
+                parameters[mutator.creatorIndex()] = toArgument(mutator, arguments[index]);
+            }
+        }
+        return creator instanceof Constructor<?> constructor
+                ? constructor.newInstance(parameters)
+                : ((Method) creator).invoke(null, parameters);
+    }
+
+    /** The application's code gets a copy of a collection, because it may change its argument. */
+    private static @Nullable Object toArgument(Mutator mutator, @Nullable Object value) {
+        Object content =
+                mutator.unwrapsOptional() && value instanceof Optional<?> optional ? optional.orElse(null) : value;
+        return BeanValues.copyContainer(content);
     }
 
     /** Returns the object on which to set the next property, which a builder may replace. */
-    private Object set(Object target, int index, @Nullable Object value) throws ReflectiveOperationException {
-        Member member = mutators.get(index).member();
-        if (value == null && buildMethod == null && components.get(index).readValue(target) == null) {
+    private Object set(Object target, int index, @Nullable Object argument) throws ReflectiveOperationException {
+        Mutator mutator = properties.get(index).mutator();
+        if (mutator == null || mutator.member() == null) {
+            return target;
+        }
+        Member member = mutator.member();
+        Object value = toArgument(mutator, argument);
+        if (value == null && buildMethod == null && holds(target, index, null)) {
             return target; // The setter may reject null for a property that was never set.
         } else if (member instanceof Field field) {
             field.set(target, value);
@@ -369,20 +358,5 @@ final class BeanClass implements RecordLikeClass {
                 || value.equals(KotlinClass.defaultValueOf(field.getType()))
                 || FieldComparison.isSame(
                         value, returned instanceof Optional<?> optional ? optional.orElse(null) : returned);
-    }
-
-    /** Reads the names that {@code javac -parameters} records, as the mapper of Spring Boot does. */
-    private static final class ParameterNames extends JacksonAnnotationIntrospector {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        public @Nullable String findImplicitPropertyName(AnnotatedMember member) {
-            String annotated = super.findImplicitPropertyName(member);
-            if (annotated == null && member instanceof AnnotatedParameter argument) {
-                Parameter parameter = ((Executable) argument.getMember()).getParameters()[argument.getIndex()];
-                return parameter.isNamePresent() ? parameter.getName() : null;
-            }
-            return annotated;
-        }
     }
 }

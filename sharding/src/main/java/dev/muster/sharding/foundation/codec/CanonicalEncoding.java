@@ -135,6 +135,9 @@ public final class CanonicalEncoding {
             Object value = component.readValue(record);
             String name = WireNames.nameOf(component);
             JsonNode encodedComponent = encoded.get(name);
+            if (encodedComponent == null) {
+                continue; // An internal field that the bean reproduces is not part of its identity.
+            }
             if (!ReadabilityChecker.isEmptyValue(encodedComponent)
                     || !isDecoderDefault(record, index, value, encodedComponent)) {
                 retained.put(name, normalize(value, encodedComponent));

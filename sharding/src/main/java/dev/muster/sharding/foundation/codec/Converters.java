@@ -68,6 +68,8 @@ final class Converters {
                     + "; remove one of them");
         } else if (declared.size() == 1) {
             return new DeclaredConverter<>(declared.get(0), type);
+        } else if (DateConverter.appliesTo(type)) {
+            return new DateConverter(type);
         }
         for (Class<?> supertype : supertypes) {
             if (supertype.getName().equals(PROTOBUF_MESSAGE)) { // by name, because the library is optional

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.Conversion;
 import dev.muster.sharding.UnserializableMessage;
 import java.lang.invoke.MethodType;
+import java.time.Instant;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,10 @@ record DeclaredConverter<T, S>(Conversion.Mapped<T, S> declaration, Class<?> act
                     label() + " loses data: a " + value.getClass().getName()
                             + " differs after it is converted to "
                             + declaration.supportedType().getSimpleName()
-                            + " and back. Convert all of its state, or declare what matters with withEquality(...)");
+                            + " and back. "
+                            + (DateConverter.appliesTo(value.getClass()) && declaration.supportedType() == Instant.class
+                                    ? "Remove the conversion, because Muster stores a Date as an Instant without one"
+                                    : "Convert all of its state, or use withEquality(...) if only a cache differs"));
         }
         return supported;
     }

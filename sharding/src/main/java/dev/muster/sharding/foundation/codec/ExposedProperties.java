@@ -51,7 +51,7 @@ final class ExposedProperties {
             ObjectMapper mapper =
                     Mappers.declarationsFor(type).find(type) instanceof Conversion.Bean bean && bean.mapper() != null
                             ? bean.mapper()
-                            : BeanClass.createDefaultMapper(type);
+                            : BeanProperties.createDefaultMapper(type);
             return Stream.of(JsonDirection.values())
                     .collect(Collectors.toMap(
                             direction -> direction, direction -> new ExposedProperties(type, mapper, direction)));
@@ -176,7 +176,7 @@ final class ExposedProperties {
         List<BeanPropertyDefinition> unused = bean.findProperties(); // This collects the ignored names.
         Set<String> ignored = bean.getIgnoredPropertyNames();
         try {
-            BeanClass.findDeserializer(mapper, bean, bean.findPOJOBuilder())
+            BeanProperties.findDeserializer(mapper, bean, bean.findPOJOBuilder())
                     .properties()
                     .forEachRemaining(property -> {
                         if (!property.isIgnorable()

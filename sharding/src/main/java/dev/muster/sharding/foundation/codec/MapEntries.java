@@ -67,7 +67,7 @@ record MapEntries(JavaType mapType) implements Converter {
 
     @Override
     public Object fromSupported(Object supported) {
-        Map<Object, Object> map = mapType.hasRawClass(SortedMap.class) ? new TreeMap<>() : new LinkedHashMap<>();
+        Map<Object, Object> map = mapType.isTypeOrSubTypeOf(SortedMap.class) ? new TreeMap<>() : new LinkedHashMap<>();
         List<?> entries = (List<?>) supported;
         for (Object element : entries) {
             MapEntry<?, ?> entry = requireKey((MapEntry<?, ?>) element);

@@ -54,7 +54,7 @@ public record OtherRelease(Map<String, TypeProtocol> localProtocols, Map<String,
                 ? Optional.empty()
                 : new ReadabilityChecker(reader)
                         .withTextCheck(TextValueCodecs::isValidText)
-                        .findUnreadableInReply(requestName, WireCodec.readTree(reply.bytes()));
+                        .findUnreadableInReply(requestName, InitialNotes.readTree(reply.bytes()));
     }
 
     /** Returns whether the other release has a component that this one has ignored in a reply, with a value. */

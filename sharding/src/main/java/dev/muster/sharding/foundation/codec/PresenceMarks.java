@@ -223,6 +223,9 @@ final class PresenceMarks extends BeanSerializerModifier {
 
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
+            if (defaultIndex >= 0 && InitialNotes.write(this, defaultIndex, owner, out, provider)) {
+                return;
+            }
             if (out instanceof CBORGenerator cbor && needsMark(owner)) {
                 out.writeFieldName(getName());
                 cbor.writeTag(TAG);

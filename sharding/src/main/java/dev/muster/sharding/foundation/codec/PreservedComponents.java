@@ -2,6 +2,7 @@ package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.util.ArrayDeque;
@@ -83,6 +84,7 @@ final class PreservedComponents {
     private static List<UnreadComponent> unknownIn(
             String storedName, StoredPart record, BiPredicate<UnreadComponent, JsonNode> condition) {
         return record.unknownComponents().keySet().stream()
+                .filter(name -> !isInitial(record, name))
                 .map(name -> new UnreadComponent(storedName, nameOf(record), name))
                 .filter(component -> condition.test(component, record.value().get(component.name())))
                 .toList();
@@ -134,9 +136,12 @@ final class PreservedComponents {
                 return;
             }
             if (!isReplaced) {
+                if (isInitial(stored, name)) {
+                    ((ObjectNode) next.value()).putNull(ReadabilityChecker.initialNoteOf(name));
+                }
                 ((ObjectNode) next.value()).set(name, value);
                 hasCopied = true;
-            } else if (rules.isRequired().test(component, value)) {
+            } else if (!isInitial(stored, name) && rules.isRequired().test(component, value)) {
                 throw refusalOf(component);
             }
         });
@@ -292,5 +297,9 @@ final class PreservedComponents {
 
     private static String nameOf(StoredPart record) {
         return ((ValueShape.Struct) record.shape()).name();
+    }
+
+    private static boolean isInitial(StoredPart record, String name) {
+        return record.value().has(ReadabilityChecker.initialNoteOf(name));
     }
 }

@@ -18,6 +18,7 @@ import java.lang.reflect.Constructor;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,6 +42,16 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
 
     /** One for each component. Jackson calls {@link #resolve} before it shares this deserializer between threads. */
     private final List<Slot> slots = new ArrayList<>();
+
+    /** An attribute of a reader that changes how it treats beans. */
+    enum Mode {
+        /** The value comes from an outside caller, so the setters validate and change it. */
+        INPUT,
+        /** Internal fields are left to the constructor and the setters. */
+        WITHOUT_INTERNAL_FIELDS,
+        /** An unknown component is reported even if it has its initial value, because it may have been renamed. */
+        EXACT
+    }
 
     private record Slot(JsonDeserializer<Object> deserializer, Decoded.Absent absence) {}
 
@@ -101,19 +112,40 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         }
         @Nullable Object[] arguments = new Object[components.size()];
         boolean[] isStored = new boolean[arguments.length];
+        BeanClass bean =
+                constructor == null && BeanClass.isBean(type.getRawClass()) ? BeanClass.of(type.getRawClass()) : null;
+        Object mode = context.getAttribute(Mode.class);
+        String initialName = null;
         for (; token == JsonToken.FIELD_NAME; token = in.nextToken()) {
-            String name = in.currentName();
-            Integer index = indexByName.get(name);
-            boolean isNull = in.nextToken() == JsonToken.VALUE_NULL;
-            if (index == null) {
-                skipUnknown(name, in, context);
-            } else {
-                isStored[index] = true;
-                arguments[index] = isNull ? null : readComponent(index, in, context);
+            String key = in.currentName();
+            InitialNotes.Note note = in.nextToken() == JsonToken.VALUE_NULL ? InitialNotes.parse(key) : null;
+            String name = note == null ? key : note.name();
+            if (note != null) {
+                initialName = name;
+                if (note.content().isEmpty()) {
+                    continue;
+                }
+            }
+            try (JsonParser embedded = note == null ? null : openContent(note, in)) {
+                JsonParser value = embedded == null ? in : embedded;
+                Integer index = indexByName.get(name);
+                if (index == null && (mode == Mode.EXACT || !name.equals(initialName))) {
+                    skipUnknown(name, value, context);
+                } else if (index == null
+                        || (mode == Mode.WITHOUT_INTERNAL_FIELDS && bean != null && bean.isInternal(index))) {
+                    value.skipChildren();
+                } else {
+                    isStored[index] = true;
+                    arguments[index] =
+                            value.hasToken(JsonToken.VALUE_NULL) ? null : readComponent(index, value, context);
+                }
             }
         }
         BitSet defaulted = fillIn(arguments, isStored, in, context);
         try {
+            if (bean != null && mode != Mode.INPUT) {
+                return bean.restore(arguments, defaulted, isStored, restoredBeans(context));
+            }
             return constructor == null
                     ? RecordLikeClass.of(type.getRawClass()).create(arguments, defaulted)
                     : constructor.newInstance(arguments);
@@ -121,6 +153,24 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             throw context.instantiationException(
                     type.getRawClass(), Objects.requireNonNullElse(failure.getCause(), failure));
         }
+    }
+
+    private static JsonParser openContent(InitialNotes.Note note, JsonParser outer) throws IOException {
+        try {
+            JsonParser in = WireCodec.createParser(note.bytes());
+            in.nextToken();
+            return in;
+        } catch (IllegalArgumentException malformed) {
+            throw JsonMappingException.from(outer, "the field " + note.name() + " is malformed", malformed);
+        }
+    }
+
+    @SuppressWarnings("unchecked") // Only this method sets the attribute.
+    private static IdentityHashMap<Object, BeanClass.Assignment> restoredBeans(DeserializationContext context) {
+        if (context.getAttribute(BeanClass.Assignment.class) == null) {
+            context.setAttribute(BeanClass.Assignment.class, new IdentityHashMap<>());
+        }
+        return (IdentityHashMap<Object, BeanClass.Assignment>) context.getAttribute(BeanClass.Assignment.class);
     }
 
     private Object readComponent(int index, JsonParser in, DeserializationContext context) throws IOException {
@@ -141,6 +191,16 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         }
         boolean isMarked = PresenceMarks.isMarked(in);
         JsonNode value = WireCodec.readTree(in, context);
+        if (!ReadabilityChecker.isEmptyValue(value)
+                && BeanClass.isBean(type.getRawClass())
+                && BeanClass.of(type.getRawClass()).hasUnstoredField(name)) {
+            throw MismatchedInputException.from(
+                    in,
+                    type,
+                    "the field " + name + " of " + recordName + " has a stored value, but is now hidden from Jackson"
+                            + " and is a back reference or of an unsupported type; make it a property again, or give up"
+                            + " its values with @Wire(dropped = ...)");
+        }
         if (!name.equals(ValueShape.Union.TYPE_PROPERTY)) {
             report.addIgnored(
                     type.getRawClass(),

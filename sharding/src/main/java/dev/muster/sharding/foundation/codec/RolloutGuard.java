@@ -340,7 +340,7 @@ public final class RolloutGuard {
 
     static Optional<String> findUnreadable(WriteRisks risks, boolean isEvent, EncodedValue value) {
         ReadabilityChecker checker = risks.checkerFor(value.name()).withTextCheck(TextValueCodecs::isValidText);
-        JsonNode tree = WireCodec.readTree(value.cbor().bytes());
+        JsonNode tree = InitialNotes.readTree(value.cbor().bytes());
         return isEvent
                 ? checker.findUnreadableInEvent(value.name(), tree)
                 : checker.findUnreadableInState(value.name(), tree);

@@ -10,16 +10,22 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +58,19 @@ final class SchemaDescriber {
     private static final Set<Class<?>> SEQUENCE_TYPES =
             Set.of(List.class, Set.class, SortedSet.class, Collection.class);
     private static final Set<Class<?>> MAP_TYPES = Set.of(Map.class, SortedMap.class);
+    /** These are described as their interfaces, so a release can change from one to the other. */
+    private static final Map<Class<?>, Class<?>> INTERFACES = Map.of(
+            ArrayList.class, List.class,
+            LinkedList.class, List.class,
+            HashSet.class, Set.class,
+            LinkedHashSet.class, Set.class,
+            TreeSet.class, SortedSet.class,
+            NavigableSet.class, SortedSet.class,
+            HashMap.class, Map.class,
+            LinkedHashMap.class, Map.class,
+            TreeMap.class, SortedMap.class,
+            NavigableMap.class, SortedMap.class);
+
     private static final String SUPPORTED_TYPES_TEXT =
             "records, enums, sealed interfaces of these, arrays, Collection, List, Set, SortedSet, "
                     + "Map, SortedMap, Optional, OptionalInt, OptionalLong, OptionalDouble, primitive types, "
@@ -82,8 +101,27 @@ final class SchemaDescriber {
     private final TreeSet<String> explicitNames = new TreeSet<>();
     private final List<DeclaredChange> declaredChanges = new ArrayList<>();
 
+    private final Function<Class<?>, List<Component>> componentsOf;
+    private final Set<Class<?>> foundInComponents = new HashSet<>();
+    private int recordDepth;
+
     SchemaDescriber(String entityTypeName) {
+        this(entityTypeName, Component::listOf);
+    }
+
+    private SchemaDescriber(String entityTypeName, Function<Class<?>, List<Component>> componentsOf) {
         this.entityTypeName = entityTypeName;
+        this.componentsOf = componentsOf;
+    }
+
+    /** Returns a describer that needs no {@link BeanClass}, and so can decide which fields that class stores. */
+    static SchemaDescriber withoutInternalFields() {
+        return new SchemaDescriber("", BeanProperties::withoutInternalFields);
+    }
+
+    /** Returns whether a component of a described record can contain a class. */
+    boolean hasFoundInComponent(Class<?> type) {
+        return foundInComponents.stream().anyMatch(found -> found.isAssignableFrom(type));
     }
 
     /**
@@ -239,7 +277,7 @@ final class SchemaDescriber {
     void recordDeclaredChange(String recordName, Class<?> record) {
         Set<String> components = new HashSet<>();
         Set<String> added = new HashSet<>();
-        for (Component component : Component.listOf(record)) {
+        for (Component component : componentsOf.apply(record)) {
             components.add(WireNames.nameOf(component));
             if (component.explicitName().equals(component.name())) {
                 added.add(component.name());
@@ -294,7 +332,10 @@ final class SchemaDescriber {
     }
 
     private String describeType(JavaType type, String location) {
-        Class<?> raw = type.getRawClass();
+        Class<?> raw = describedClassOf(type);
+        if (recordDepth > 0) {
+            foundInComponents.add(raw);
+        }
         if (isScalar(raw)) {
             return raw.getSimpleName();
         }
@@ -342,6 +383,10 @@ final class SchemaDescriber {
         throw newRefusal(type, location);
     }
 
+    private static Class<?> describedClassOf(JavaType type) {
+        return INTERFACES.getOrDefault(type.getRawClass(), type.getRawClass());
+    }
+
     private IllegalArgumentException newRefusal(JavaType type, String location) {
         hasUnsupportedClass = true;
         Class<?> raw = type.getRawClass();
@@ -362,10 +407,10 @@ final class SchemaDescriber {
     }
 
     private void requireMapInterface(JavaType type, String location) {
-        if (!MAP_TYPES.contains(type.getRawClass())) {
+        if (!MAP_TYPES.contains(describedClassOf(type))) {
             throw newRefusal(type, location);
         }
-        requireNaturalOrder(type.getRawClass(), type.getKeyType(), location);
+        requireNaturalOrder(describedClassOf(type), type.getKeyType(), location);
     }
 
     private String describeConverted(JavaType type, Converter converter, String location) {
@@ -407,17 +452,19 @@ final class SchemaDescriber {
     /** Describes the components of a record, such as {@code (by: long)}. */
     String describeComponents(JavaType type, String location) {
         Set<JavaType> outer = conversionsInProgress;
+        recordDepth++;
         conversionsInProgress = new HashSet<>();
         try {
             return collectProblems(() -> describeEachComponent(type, location));
         } finally {
             conversionsInProgress = outer;
+            recordDepth--;
         }
     }
 
     private String describeEachComponent(JavaType type, String location) {
         Set<String> names = new HashSet<>();
-        for (Component component : Component.listOf(type.getRawClass())) {
+        for (Component component : componentsOf.apply(type.getRawClass())) {
             if (!names.add(WireNames.nameOf(component))) {
                 throw new IllegalArgumentException(location + " has two components with the name "
                         + WireNames.nameOf(component) + "; correct @Wire");
@@ -427,7 +474,7 @@ final class SchemaDescriber {
             }
         }
         recordDeclaredChange(WireNames.nameOf(type.getRawClass()), type.getRawClass());
-        return Component.listOf(type.getRawClass()).stream()
+        return componentsOf.apply(type.getRawClass()).stream()
                 .map(component -> WireNames.nameOf(component) + ": "
                         + describe(component.resolveType(type), "component " + component.name() + " of " + location)
                         + component.presence().suffix())

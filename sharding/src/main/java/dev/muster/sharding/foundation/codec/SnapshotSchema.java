@@ -164,7 +164,9 @@ public final class SnapshotSchema {
     ComponentMatch matchOf(EncodedValue snapshot) {
         try {
             Decoded decoded = states.read(snapshot);
-            if (!decoded.absent().isEmpty()) {
+            // Earlier versions of Muster did not store the internal fields of a bean.
+            if (!decoded.absent().stream()
+                    .allMatch(absent -> BeanClass.isInternalField(absent.owner(), absent.name()))) {
                 return ComponentMatch.MISSING;
             }
             return decoded.ignored().isEmpty() ? ComponentMatch.EXACT : ComponentMatch.EXTRA;

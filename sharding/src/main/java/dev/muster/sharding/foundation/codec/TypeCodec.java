@@ -14,7 +14,9 @@ import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import dev.muster.membership.log.MutedThreads;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.InitialNotes.Pass;
 import dev.muster.sharding.foundation.codec.ReadBackComparison.Difference;
+import dev.muster.sharding.foundation.codec.RecordDeserializer.Mode;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
 import java.util.HashSet;
@@ -99,7 +101,11 @@ public final class TypeCodec {
                 shape = cached;
             }
         }
-        return StoredPart.of(cached, PresenceMarks.readTree(encoded));
+        StoredPart part = StoredPart.of(cached, PresenceMarks.readTree(encoded));
+        if (hasBeans()) {
+            InitialNotes.expandKnownFields(part);
+        }
+        return part;
     }
 
     /** Describes the type and the types that it contains. Fails like {@link #buildShape}. */
@@ -177,7 +183,8 @@ public final class TypeCodec {
             if (lost != null && loss.get().isField()) {
                 throw new UnserializableMessage(
                         description + " cannot be encoded: the field " + lost.name() + " of " + lost.ownerName()
-                                + " would be lost; give it a getter and a setter that keep its value, or declare it transient");
+                                + " would be lost; its getter must return all of its value, and its type must be supported"
+                                + " or have a conversion. A reference to a parent must be assigned by the parent's setter");
             }
             throw new UnserializableMessage(description + " would not be read back whole: "
                     + (lost == null ? "it" : "the component " + lost.name() + " of " + lost.ownerName())
@@ -211,7 +218,9 @@ public final class TypeCodec {
 
     private Cbor encode(ObjectWriter objectWriter, @Nullable Object value, int maxUnverifiedBytes) {
         try {
-            byte[] bytes = objectWriter.writeValueAsBytes(GenericRoot.wrap(type, value));
+            byte[] bytes = hasBeans()
+                    ? writeWithNotes(objectWriter, value)
+                    : objectWriter.writeValueAsBytes(GenericRoot.wrap(type, value));
             if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
                 throw MessageLimit.exceeded(description + " cannot be encoded: it has " + bytes.length
                         + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
@@ -222,7 +231,12 @@ public final class TypeCodec {
             }
             return new Cbor(bytes);
         } catch (IOException failure) {
-            throw new UnserializableMessage(description + " cannot be encoded: " + messageOf(failure), failure);
+            String reason = String.valueOf(messageOf(failure));
+            String hint = hasBeans() && reason.contains("nesting depth")
+                    ? ". If a bean refers back to its parent, as with @JsonBackReference, add @JsonIgnore to that"
+                            + " field, and assign it in the parent's setter"
+                    : "";
+            throw new UnserializableMessage(description + " cannot be encoded: " + reason + hint, failure);
         }
     }
 
@@ -234,6 +248,31 @@ public final class TypeCodec {
      */
     public @Nullable Object decode(Cbor encoded) {
         return decode(reader(), encoded);
+    }
+
+    /** Is like {@link #decode} for the input of an outside caller, which the setters of a bean may refuse or change. */
+    public @Nullable Object decodeInput(Cbor encoded) {
+        return decode(hasBeans() ? reader().withAttribute(Mode.class, Mode.INPUT) : reader(), encoded);
+    }
+
+    private byte[] writeWithNotes(ObjectWriter objectWriter, @Nullable Object value) throws IOException {
+        Object root = GenericRoot.wrap(type, value);
+        Pass first = new Pass(false);
+        byte[] bytes = objectWriter.withAttribute(Pass.class, first).writeValueAsBytes(root);
+        return first.hasInternalValue() && reproducesInternalFields(value, bytes)
+                ? objectWriter.withAttribute(Pass.class, new Pass(true)).writeValueAsBytes(root)
+                : bytes;
+    }
+
+    private boolean reproducesInternalFields(@Nullable Object value, byte[] bytes) {
+        try {
+            return BeanValues.hasSameContent(
+                    value,
+                    reader().withAttribute(Mode.class, Mode.WITHOUT_INTERNAL_FIELDS)
+                            .readValue(bytes));
+        } catch (IOException | RuntimeException needsFields) {
+            return false;
+        }
     }
 
     /** Returns whether a value equals the one that the bytes encode, whatever the order of its sets and maps. */
@@ -254,7 +293,7 @@ public final class TypeCodec {
     /** Decodes a value with the {@link ChangeDetector}. A failure is reported as a change. */
     Decoded readExactly(String storedName, Cbor encoded) {
         try {
-            return read(ChangeDetector.readerFor(type), storedName, encoded);
+            return read(ChangeDetector.readerFor(type).withAttribute(Mode.class, Mode.EXACT), storedName, encoded);
         } catch (UnserializableMessage unreadable) {
             Decoded failed = new Decoded(storedName);
             failed.addChange(DecodeFailures.describe(unreadable));

@@ -96,7 +96,7 @@ public final class JsonCodec {
 
     /** Decodes a request, which must match the type exactly. Throws {@link InvalidJsonException} if it does not. */
     public Object readStrictly(byte[] json) {
-        Object value = decode(JsonToCbor.convert(requestShape, JsonTree.parse(json, MAX_REQUEST_DEPTH), true));
+        Object value = decode(JsonToCbor.convert(requestShape, JsonTree.parse(json, MAX_REQUEST_DEPTH), true), true);
         if (value == null) {
             throw new InvalidJsonException(JsonPath.ROOT, "must not be null");
         }
@@ -110,13 +110,13 @@ public final class JsonCodec {
 
     /** Decodes a reply, which may have unknown or missing components because it may come from another release. */
     public @Nullable Object readLeniently(byte[] json) {
-        return decode(JsonToCbor.convert(replyShape, JsonTree.parse(json, MAX_REPLY_DEPTH), false));
+        return decode(JsonToCbor.convert(replyShape, JsonTree.parse(json, MAX_REPLY_DEPTH), false), false);
     }
 
     /** Runs the application's constructors, and the methods that sets and maps call, which may throw anything. */
-    private @Nullable Object decode(Cbor encoded) {
+    private @Nullable Object decode(Cbor encoded, boolean isRequest) {
         try {
-            return codec.decode(encoded);
+            return isRequest ? codec.decodeInput(encoded) : codec.decode(encoded);
         } catch (OutOfMemoryError notTheSendersFault) {
             throw notTheSendersFault;
         } catch (Throwable thrown) {

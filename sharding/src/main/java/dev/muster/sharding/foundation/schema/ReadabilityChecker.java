@@ -96,6 +96,11 @@ public final class ReadabilityChecker {
                         .map(part -> part + " in " + label);
     }
 
+    /** Returns the key that a bean has beside a component with its initial value. */
+    public static String initialNoteOf(String name) {
+        return "@" + name + "=";
+    }
+
     /** Returns the entry of {@code presentNames} for a component in which null is a value. */
     public static String nullMarkOf(String name) {
         return name + "=null";
@@ -175,7 +180,10 @@ public final class ReadabilityChecker {
                 String name = part.getKey();
                 boolean hasValue = !isEmptyValue(part.getValue())
                         || presentNames.contains(part.getValue().isNull() ? nullMarkOf(name) : name);
-                if (hasValue && !name.equals(TYPE_PROPERTY) && !components.containsKey(name)) {
+                if (hasValue
+                        && !value.has(initialNoteOf(name))
+                        && !name.equals(TYPE_PROPERTY)
+                        && !components.containsKey(name)) {
                     return Optional.of("the component " + name);
                 }
             }

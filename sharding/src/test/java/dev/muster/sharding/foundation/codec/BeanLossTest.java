@@ -174,13 +174,14 @@ class BeanLossTest {
     }
 
     @Test
-    void a_setter_that_changes_its_value_each_time_is_refused_in_a_request() {
+    void a_setter_that_changes_its_value_each_time_leaves_a_request_unchanged() {
         Login login = new Login();
         login.setPassword("secret");
 
-        assertThatThrownBy(() -> TypeCodec.of(Login.class).encodeWithMarks(login))
-                .isInstanceOf(UnserializableMessage.class)
-                .hasMessageContaining("password of BeanLossTest.Login");
+        TypeCodec codec = TypeCodec.of(Login.class);
+        Login copy = (Login) codec.decode(codec.encodeWithMarks(login));
+
+        assertThat(copy.getPassword()).isEqualTo("hash of secret");
     }
 
     @Test

@@ -112,7 +112,7 @@ class ConversionsTest {
     void a_bean_is_described_as_a_record_with_the_names_of_its_mapper() {
         assertThat(TypeCodec.of(Customer.class).describeSchema())
                 .contains(
-                        "record Customer(active: boolean, address: Address, fullName: String, id: Long, tags: List<String>)")
+                        "record Customer(active: boolean, address: Address, fullName: String, id: Long, session: String, tags: List<String>)")
                 .contains("record Address(zip_code: String)");
     }
 
@@ -143,14 +143,16 @@ class ConversionsTest {
     }
 
     @Test
-    void a_bean_with_state_outside_its_properties_is_refused_unless_that_is_transient() {
+    void a_field_outside_the_properties_of_a_bean_is_stored_unless_it_is_transient() {
         Customer customer = new Customer();
         customer.cachedHash = 7;
-        TypeCodec.of(Customer.class).encodeForStorage(customer);
-
         customer.session = "s";
+        TypeCodec codec = TypeCodec.of(Customer.class);
 
-        assertRefused(Customer.class, customer, "the field session of ExistingClasses.Customer would be lost");
+        Customer copy = (Customer) codec.decode(codec.encodeForStorage(customer));
+
+        assertThat(copy.session).isEqualTo("s");
+        assertThat(copy.cachedHash).isZero();
     }
 
     @Test

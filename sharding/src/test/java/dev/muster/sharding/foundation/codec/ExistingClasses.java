@@ -13,9 +13,9 @@ import dev.muster.sharding.Conversion;
 import dev.muster.sharding.ConversionProvider;
 import dev.muster.sharding.WireBean;
 import java.nio.file.Path;
+import java.sql.Time;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Date;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -44,7 +44,7 @@ public final class ExistingClasses implements ConversionProvider {
                 Conversion.of(Pile.class, List.class, pile -> pile.items, items -> new Pile<Object>(items)),
                 Conversion.of(Account.class, Long.class, account -> account.id, Account::new),
                 Conversion.of(Page.class, List.class, page -> List.copyOf(page), rows -> new Page<Object>(rows)),
-                Conversion.of(Date.class, Instant.class, Date::toInstant, Date::from),
+                Conversion.of(Time.class, Long.class, Time::getTime, Time::new),
                 Conversion.bean(Address.class, mapper));
     }
 
