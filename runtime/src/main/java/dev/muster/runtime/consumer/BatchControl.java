@@ -1,8 +1,10 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.membership.log.MdcSnapshots;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.EntityEvent;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -90,11 +92,13 @@ final class BatchControl {
     /** Runs user code on the current thread in such a way that {@link #abortWithTimeout} can interrupt it. */
     <T> T callInterruptibly(Callable<T> userCode) throws Exception {
         setCallingThread(Thread.currentThread());
+        Map<String, String> earlierMdc = MdcSnapshots.take();
         try {
             return userCode.call();
         } catch (Exception thrown) {
             throw replaceWithTimeoutIfAborted(thrown);
         } finally {
+            MdcSnapshots.restore(earlierMdc);
             clearCallingThread();
             Thread.interrupted(); // An interrupt must not leak into the commit or the next event.
         }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.schedule;
 
+import dev.muster.membership.log.MdcSnapshots;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.schedule.ScheduleEntity.Advance;
 import dev.muster.sharding.Entity;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -140,10 +142,13 @@ final class ScheduleDriver<E extends Entity<E>> {
         CompletableFuture<Advance> call = new CompletableFuture<>();
         try {
             Future<?> running = functionThreads.apply(() -> {
+                Map<String, String> earlierMdc = MdcSnapshots.take();
                 try {
                     call.complete(callFor(schedule.jobs().apply(occurrence), occurrence.toEpochMilli()));
                 } catch (Throwable thrown) { // The functions and the request's accessors are user code.
                     call.completeExceptionally(thrown);
+                } finally {
+                    MdcSnapshots.restore(earlierMdc);
                 }
             });
             host.timer().accept(FUNCTION_TIMEOUT, () -> {

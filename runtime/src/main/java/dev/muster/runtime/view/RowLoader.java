@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.log.MdcSnapshots;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.view.ViewStore.Row;
 import dev.muster.runtime.view.LoadLimiter.Slot;
@@ -184,6 +185,15 @@ final class RowLoader<R> {
     }
 
     private Loaded compute(Call call) {
+        Map<String, String> earlierMdc = MdcSnapshots.take();
+        try {
+            return readRow(call);
+        } finally {
+            MdcSnapshots.restore(earlierMdc);
+        }
+    }
+
+    private Loaded readRow(Call call) {
         String entityId = call.entityId;
         Committed committed;
         try {

@@ -9,6 +9,7 @@ import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.sharding.core.lifecycle.Phase;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.DeletionHold;
+import dev.muster.sharding.foundation.observation.EntityMdc;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -332,7 +333,9 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Runs code with a request context. Outside such a call, the entity's thread has none. Thread safe. */
     public final <T extends @Nullable Object> T runInContext(RequestContext context, Supplier<T> code) {
-        return context.isEmpty() ? context.call(code) : entities().observer().runInContext(context, code);
+        return context.isEmpty()
+                ? EntityMdc.runWith(context, List.of(), code)
+                : entities().observer().runInContext(context, code);
     }
 
     final @Nullable FailedMessages failedMessagesIfPresent() {

@@ -1,6 +1,8 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.log.MdcSnapshots;
 import dev.muster.sharding.foundation.observation.EntityMdc;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -43,11 +45,13 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
 
     @Override
     public final void run() {
+        Map<String, String> earlierMdc = MdcSnapshots.take(); // Constructors and apply run outside any turn.
         EntityMdc mdc = EntityMdc.enter(this);
         try {
             processMessages();
         } finally {
             mdc.exit();
+            MdcSnapshots.restore(earlierMdc);
         }
     }
 

@@ -2,9 +2,10 @@ package dev.muster.sharding.foundation.observation;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.log.LogSanitizer;
+import dev.muster.membership.log.MdcSnapshots;
 import dev.muster.sharding.RequestContext;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.ILoggerFactory;
@@ -82,19 +83,19 @@ public final class EntityMdc {
         return keys.stream().distinct().toList();
     }
 
-    /** Runs code with some keys of a context in the MDC, and then restores their earlier values. */
-    static <T extends @Nullable Object> T runWith(RequestContext context, List<String> keys, Supplier<T> code) {
-        List<@Nullable String> earlier = new ArrayList<>(keys.size());
-        for (String key : keys) {
-            earlier.add(MDC.get(key));
-            set(key, context.asMap().get(key));
-        }
+    /** Runs code in a context, with some of its keys in the MDC. Those and the code's own entries end with the call. */
+    public static <T extends @Nullable Object> T runWith(RequestContext context, List<String> keys, Supplier<T> code) {
+        EntityMdc mdc = PER_THREAD.get();
+        boolean wasPopulated = mdc.isPopulated;
+        Map<String, String> earlier = MdcSnapshots.take();
         try {
-            return code.get();
-        } finally {
             for (int index = 0; index < keys.size(); index++) {
-                set(keys.get(index), earlier.get(index));
+                set(keys.get(index), context.asMap().get(keys.get(index)));
             }
+            return context.call(code);
+        } finally {
+            MdcSnapshots.restore(earlier);
+            mdc.isPopulated = wasPopulated;
         }
     }
 

@@ -2,7 +2,6 @@ package dev.muster.sharding.foundation.observation;
 
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.observation.EntityStep.Kind;
-import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -66,8 +65,7 @@ public final class EntityTypeObserver {
 
     /** Runs code with a request context as the current one, and with its logged keys in the MDC. */
     public <T extends @Nullable Object> T runInContext(RequestContext context, Supplier<T> code) {
-        List<String> keys = observers.loggedContextKeys();
-        return context.call(keys.isEmpty() ? code : () -> EntityMdc.runWith(context, keys, code));
+        return EntityMdc.runWith(context, observers.loggedContextKeys(), code);
     }
 
     /** Records the duration of a shard hand-off that has completed or was abandoned. */

@@ -1,7 +1,9 @@
 package dev.muster.sharding.foundation.subscription;
 
+import dev.muster.membership.log.MdcSnapshots;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.FeedPosition;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -137,7 +139,12 @@ final class FeedSubscription<T> implements Flow.Subscription, Runnable {
                 return false;
             }
             demand.updateAndGet(left -> left == Long.MAX_VALUE ? left : left - 1);
-            target.onNext(element);
+            Map<String, String> earlierMdc = MdcSnapshots.take();
+            try {
+                target.onNext(element);
+            } finally {
+                MdcSnapshots.restore(earlierMdc);
+            }
             return true;
         } catch (Throwable thrown) {
             onSubscriberFailed(thrown);
