@@ -27,6 +27,7 @@ import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.Internal;
 import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.ScheduledTask;
 import java.time.Duration;
@@ -313,7 +314,7 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     public CompletionStage<Void> restored(Duration timeout) {
         DurableLogClient logClient = log;
         if (logClient == null) {
-            return CompletableFuture.completedFuture(null);
+            return ContextualFuture.completed(null);
         }
         // A session catch-up waits until this node is in sync with all members, which cannot happen before the log
         // writer has merged the log.
@@ -428,7 +429,7 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
         CrdtStore.requireValidDuration("timeout", timeout);
         SessionToken missing = store.missingPartOf(token);
         return missing.equals(SessionToken.NONE)
-                ? CompletableFuture.completedFuture(null)
+                ? ContextualFuture.completed(null)
                 : sendRequest(promise -> new ReplicatorActor.CatchUpWithToken(missing, timeout, promise), timeout);
     }
 
@@ -506,7 +507,7 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     private <T> CompletionStage<T> sendRequest(
             Function<CompletableFuture<T>, ReplicatorActor.Command> command, Duration timeout) {
         CrdtStore.requireValidDuration("timeout", timeout);
-        CompletableFuture<T> promise = new CompletableFuture<>();
+        CompletableFuture<T> promise = new ContextualFuture<>();
         pendingRequests.add(promise);
         promise.whenComplete((result, failure) -> pendingRequests.remove(promise));
         if (stopReason != null) {

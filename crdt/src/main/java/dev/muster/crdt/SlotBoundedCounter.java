@@ -4,8 +4,8 @@ import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
+import dev.muster.membership.threads.ContextualFuture;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Implements {@link BoundedCounterHandle} on top of the local store. */
@@ -32,7 +32,7 @@ record SlotBoundedCounter(KeySlot slot, CrdtStore store, HandleContext handleCon
             isTaken[0] = !delta.isEmpty();
             return delta;
         });
-        return isTaken[0] ? CompletableFuture.completedFuture(true) : remoteTaker.take(slot, amount, timeout);
+        return isTaken[0] ? ContextualFuture.completed(true) : remoteTaker.take(slot, amount, timeout);
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.formation.FormationSettings;
 import dev.muster.membership.formation.FormationStatus;
 import dev.muster.membership.formation.SharedStore;
+import dev.muster.membership.threads.ContextualFuture;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.concurrent.CompletionStage;
@@ -128,7 +129,7 @@ public final class ClusterFormation {
      * completes if the node does not get that far.
      */
     public CompletionStage<Void> confirmed() {
-        return status.confirmed();
+        return ContextualFuture.following(status.confirmed());
     }
 
     /**
@@ -138,6 +139,6 @@ public final class ClusterFormation {
      * such as the termination of the actor system. It completes on {@code muster.swim.blocking-dispatcher}.
      */
     public CompletionStage<String> dissolved() {
-        return status.dissolved();
+        return ContextualFuture.following(status.dissolved());
     }
 }

@@ -1,6 +1,7 @@
 package dev.muster.membership;
 
 import dev.muster.membership.resolver.DowningExtension;
+import dev.muster.membership.threads.ContextualFuture;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -69,7 +70,7 @@ public final class NodeLease {
      * stage is already complete. A pending stage completes on {@code muster.swim.blocking-dispatcher}.
      */
     public CompletionStage<Void> granted() {
-        return extension.whenFirstLeaseGranted();
+        return ContextualFuture.following(extension.whenFirstLeaseGranted());
     }
 
     /**
@@ -80,6 +81,6 @@ public final class NodeLease {
      * completes later, on {@code muster.swim.blocking-dispatcher}, if a member was downed by other means.
      */
     public CompletionStage<Void> othersEnded() {
-        return extension.whenRemovedMembersFenced();
+        return ContextualFuture.following(extension.whenRemovedMembersFenced());
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.membership.threads.ContextualFuture;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
@@ -7,7 +8,7 @@ import java.util.function.Consumer;
 /** Passes every element to a function, until its future is canceled or fails. */
 final class FunctionSubscriber<T> implements Flow.Subscriber<T> {
     private final Consumer<? super T> action;
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final CompletableFuture<Void> ended = new ContextualFuture<>();
 
     FunctionSubscriber(Consumer<? super T> action) {
         this.action = action;

@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.marker.Internal;
+import dev.muster.membership.threads.CurrentContext;
 import dev.muster.membership.wire.Unicode;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -40,9 +41,6 @@ public final class RequestContext {
 
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final RequestContext EMPTY = new RequestContext(new TreeMap<>());
-
-    /** Has no value in place of the empty context, so that a pooled thread does not keep this class loaded. */
-    private static final ThreadLocal<@Nullable RequestContext> CURRENT = new ThreadLocal<>();
 
     private final SortedMap<String, String> entries;
 
@@ -87,11 +85,11 @@ public final class RequestContext {
     /**
      * Returns the context of the code that the calling thread is running. That is the request's in a handler, in its
      * {@code thenReply} and {@code thenRun} functions and in {@code pipeBlocking}, and the workflow's in a step or a
-     * call. It is empty in {@code apply}, in {@code onActivate} and in the callbacks of a stage.
+     * call. A callback on one of Muster's stages has the context in which it was attached. It is empty in {@code apply}
+     * and in {@code onActivate}.
      */
     public static RequestContext current() {
-        RequestContext context = CURRENT.get();
-        return context == null ? EMPTY : context;
+        return CurrentContext.get() instanceof RequestContext context ? context : EMPTY;
     }
 
     /**
@@ -140,14 +138,10 @@ public final class RequestContext {
         }
     }
 
-    /** Every request to an entity passes here, so the common case writes nothing. */
-    @SuppressWarnings("ReferenceEquality")
     private static RequestContext replaceCurrent(RequestContext next) {
-        RequestContext previous = current();
-        if (previous != next) {
-            CURRENT.set(next.isEmpty() ? null : next);
-        }
-        return previous;
+        return CurrentContext.replace(next.isEmpty() ? null : next) instanceof RequestContext previous
+                ? previous
+                : EMPTY;
     }
 
     /** Makes this the current context of the calling thread until the result is closed, as a servlet filter would. */

@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.bridge.startup.NodeEntities;
 import java.util.List;
 import java.util.Optional;
@@ -84,7 +85,7 @@ public final class Sharding implements AutoCloseable {
      *     not valid Unicode
      */
     public CompletionStage<Optional<NodeId>> where(Class<?> type, String id) {
-        return entities.where(type, id);
+        return ContextualFuture.following(entities.where(type, id));
     }
 
     /**

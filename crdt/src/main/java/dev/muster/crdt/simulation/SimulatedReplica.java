@@ -27,6 +27,7 @@ import dev.muster.crdt.replication.WaitOutcome;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.ContextualFuture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -217,7 +218,7 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
     public CompletionStage<Void> catchUp(SessionToken token, Duration timeout) {
         SessionToken missing = store.missingPartOf(token);
         return missing.equals(SessionToken.NONE)
-                ? CompletableFuture.completedFuture(null)
+                ? ContextualFuture.completed(null)
                 : request(
                         timeout,
                         promise -> replicator.requestCatchUp(

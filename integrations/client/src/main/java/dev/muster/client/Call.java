@@ -1,5 +1,6 @@
 package dev.muster.client;
 
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestOutcome;
@@ -35,7 +36,7 @@ final class Call<R> implements Transport.Activity {
     private final long deadlineNanos;
     private final HttpRequest.Builder template;
     private final Failover failover;
-    private final CompletableFuture<R> result = new CompletableFuture<>();
+    private final CompletableFuture<R> result = new ContextualFuture<>();
 
     private boolean isLastAttempt;
     private @Nullable RuntimeException lastAmbiguous;

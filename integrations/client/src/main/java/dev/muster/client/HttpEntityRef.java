@@ -1,5 +1,6 @@
 package dev.muster.client;
 
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
@@ -106,7 +107,7 @@ final class HttpEntityRef<E extends Entity<E>> implements EntityRef<E> {
         try {
             return startCall(request, key, timeout);
         } catch (EntityException | CallRefused unsent) {
-            return CompletableFuture.failedFuture(unsent);
+            return ContextualFuture.failed(unsent);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.muster.persistence.sqlite;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.persistence.StoreFault;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -64,7 +65,7 @@ public final class ServedFile implements AutoCloseable {
      * @param marker the other node's {@link #mark}
      */
     public CompletionStage<Boolean> hasMark(String marker) {
-        return store.hasMarker(marker);
+        return ContextualFuture.following(store.hasMarker(marker));
     }
 
     /**
@@ -72,7 +73,7 @@ public final class ServedFile implements AutoCloseable {
      * up to 100,000. The stage completes on one of the store's reader threads.
      */
     public CompletionStage<String> contents() {
-        return store.read(db -> db.queryLong(COUNT_ENTITIES, MAX_COUNTED + 1))
+        return ContextualFuture.following(store.read(db -> db.queryLong(COUNT_ENTITIES, MAX_COUNTED + 1)))
                 .thenApply(ServedFile::describeEntityCount);
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.membership.threads.ContextualFuture;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -39,6 +40,6 @@ public final class ApiHandler {
      *     callbacks should not block
      */
     public CompletionStage<ApiResponse> handle(ApiRequest request) {
-        return dispatcher.dispatch(request, new CompletableFuture<>());
+        return ContextualFuture.following(dispatcher.dispatch(request, new CompletableFuture<>()));
     }
 }

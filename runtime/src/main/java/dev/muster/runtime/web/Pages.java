@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.address.HostName;
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.http.RequestHead;
 import dev.muster.runtime.memory.RequestBodies;
@@ -97,7 +98,7 @@ public final class Pages implements AutoCloseable {
      * @throws IOException if reading the request or writing the response fails on the calling thread
      */
     public CompletionStage<Void> serveAsync(Exchange exchange) throws IOException {
-        return handle(exchange, false).minimalCompletionStage();
+        return ContextualFuture.following(handle(exchange, false));
     }
 
     private CompletableFuture<Void> handle(Exchange exchange, boolean isCallerBlocked) throws IOException {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
@@ -12,7 +13,6 @@ import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -81,7 +81,7 @@ public final class OutsideCalls {
             fingerprint = RequestHasher.fingerprint(target.protocol(), sent.name(), sent.json(), request)
                     .withCaller(RequestFingerprint.callerOf(sent.principal()));
         } catch (UnserializableMessage unserializable) {
-            return CompletableFuture.failedFuture(unserializable);
+            return ContextualFuture.failed(unserializable);
         }
         return target.askFromOutside(
                 request,

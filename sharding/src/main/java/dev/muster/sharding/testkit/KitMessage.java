@@ -1,5 +1,6 @@
 package dev.muster.sharding.testkit;
 
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.RequestContext;
@@ -20,7 +21,7 @@ final class KitMessage implements SentMessage {
     private final Object request;
     private final Kind kind;
     private final RequestContext context;
-    private final CompletableFuture<@Nullable Object> replyFuture = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Object> replyFuture = new ContextualFuture<>();
 
     KitMessage(Class<?> type, String id, Object request, Kind kind, RequestContext context) {
         this.type = type;

@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.reference;
 
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
@@ -339,7 +340,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (activity != null) {
             activity.end(failure);
         }
-        return CompletableFuture.failedFuture(failure);
+        return ContextualFuture.failed(failure);
     }
 
     private <R> CompletionStage<R> ask(

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.request;
 
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.util.concurrent.CancellationException;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The future of an ask's reply. If the ask is instrumented, completing the future first ends its span and timer, and
  * then runs the caller's callbacks in the caller's trace context.
  */
-public abstract class ObservedReply<R> extends CompletableFuture<R> {
+public abstract class ObservedReply<R> extends ContextualFuture<R> {
     private final @Nullable ObservedActivity activity;
 
     /** Written before the future completes. */

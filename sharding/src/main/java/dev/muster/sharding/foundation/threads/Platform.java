@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.threads;
 
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import java.time.Duration;
@@ -107,7 +108,7 @@ public interface Platform {
 
         @Override
         public <T> CompletableFuture<T> newFuture() {
-            return new CompletableFuture<>();
+            return new ContextualFuture<>();
         }
 
         @Override

@@ -1,6 +1,7 @@
 package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.foundation.threads.StoreOutage;
@@ -517,7 +518,7 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
     }
 
     /** A future that runs the loop instead of blocking the only thread that could complete it. */
-    private final class SimulatedFuture<T> extends CompletableFuture<T> {
+    private final class SimulatedFuture<T> extends ContextualFuture<T> {
         private final long ownGeneration;
 
         SimulatedFuture(long ownGeneration) {
