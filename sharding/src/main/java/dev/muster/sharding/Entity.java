@@ -190,7 +190,8 @@ public abstract class Entity<E extends Entity<E>> {
      *
      * <p>Timers, reminders, pipes and the replies to outbox messages are not checked. A retry with an idempotency key is
      * checked before it gets the stored reply, and fails with {@link RequestForgotten} if it is refused. The
-     * repairs of {@code muster ctl} are not checked either.
+     * repairs of {@code muster ctl} are not checked either. A refused outbox message stays in its sender's outbox and is
+     * retried, unless that sender handles the rejection.
      *
      * @param check runs on the entity's thread and may read its state, but must not change or send anything. If it
      *     throws anything else, the request fails with {@link EntityFailed}, and the entity keeps running

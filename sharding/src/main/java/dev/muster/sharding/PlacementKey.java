@@ -16,8 +16,8 @@ import java.lang.annotation.Target;
  * @PlacementKey(group = "site")
  * final class Gateway extends Entity<Gateway> {}   // "berlin"
  *
- * @PlacementKey(group = "site", separator = "/")
- * final class Device extends Entity<Device> {}     // "berlin/7"
+ * @PlacementKey(group = "site", separator = ":")
+ * final class Device extends Entity<Device> {}     // "berlin:7"
  * }</pre>
  *
  * <p>This is only an optimization. Related entities still run, fail and store their state independently.

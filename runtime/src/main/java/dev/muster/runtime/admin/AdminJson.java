@@ -1,6 +1,7 @@
 package dev.muster.runtime.admin;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -54,5 +55,16 @@ public final class AdminJson {
     /** Truncates the reason for a failure, so that many rows fit into one reply. */
     public static String abbreviateReason(String reason) {
         return Unicode.abbreviate(reason, MAX_REASON_LENGTH);
+    }
+
+    /** Reads a member's row, ignoring the fields that the record lacks. */
+    static <T> T toRecord(JsonNode row, Class<T> type) {
+        try {
+            return MAPPER.reader()
+                    .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                    .treeToValue(row, type);
+        } catch (IOException malformed) {
+            throw new UncheckedIOException(malformed);
+        }
     }
 }

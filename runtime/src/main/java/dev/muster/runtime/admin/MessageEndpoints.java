@@ -19,7 +19,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * replies to their queries. A repair is sent to all members, and only the one that lists the item acts on it. Calls
  * block.
  */
-final class MessageEndpoints {
+public final class MessageEndpoints {
     static final String LIST_QUERY = "overdue";
     static final String RETRY_QUERY = "retry-overdue";
     static final String DISCARD_QUERY = "discard-overdue";
@@ -48,6 +48,17 @@ final class MessageEndpoints {
                 .queryAll(query)
                 .sorted(Comparator.comparing(
                         row -> Instant.parse(row.path("since").asText())));
+    }
+
+    /** Returns the messages of a consumer that checks are refusing, from the members that reply. */
+    public static List<OverdueMessages.Row> queryRefused(ActorSystem<?> system, String consumerKey) {
+        ObjectNode query = AdminJson.newObject().put("ask", LIST_QUERY).put("refusedOf", consumerKey);
+        return new MemberQueryClient(system)
+                .queryAll(query).rows().stream()
+                        .map(row -> AdminJson.toRecord(row, OverdueMessages.Row.class))
+                        .filter(row ->
+                                row.isRefusedMessageOf(consumerKey)) // An earlier release lists all of its items.
+                        .toList();
     }
 
     RepairResponse retry(WebRequest request) {
@@ -98,6 +109,8 @@ final class MessageEndpoints {
                 .stream()
                 .filter(row -> !query.has("type")
                         || row.type().equals(query.path("type").asText()))
+                .filter(row -> !query.has("refusedOf")
+                        || row.isRefusedMessageOf(query.path("refusedOf").asText()))
                 .toList();
     }
 

@@ -70,8 +70,7 @@ final class ConsumerEndpoints {
         List<String> names = request.query("name").isPresent() ? List.of(requireName(request)) : consumers.names();
         List<CompletionStage<ConsumerOverview>> queries = names.stream()
                 .map(consumers::requireConsumer)
-                .map(consumer -> consumer.collectAvailableReports(QUERY_TIMEOUT)
-                        .thenApply(reports -> ConsumerOverview.combine(consumer, reports)))
+                .map(consumer -> ConsumerOverview.query(consumer, consumer.collectAvailableReports(QUERY_TIMEOUT)))
                 .toList();
         return new ConsumerList(queries.stream()
                 .map(query -> toRow(query.toCompletableFuture().join()))

@@ -5,11 +5,13 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.StoreReader.EventPage;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.bridge.OverdueMessages;
 import dev.muster.sharding.foundation.codec.DeletionHold;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -101,5 +103,10 @@ interface ConsumerHost {
     /** Returns false only if no node of the cluster has ever called {@link #onShareHeld}. */
     default boolean mayHaveHeldShares() {
         return true;
+    }
+
+    /** Finds the messages of a consumer that their receivers' checks are refusing. It may block {@code executor}. */
+    default CompletionStage<List<OverdueMessages.Row>> findRefusedMessages(String consumerKey, Executor executor) {
+        return CompletableFuture.completedFuture(List.of()); // The kits have no EventConsumer.
     }
 }

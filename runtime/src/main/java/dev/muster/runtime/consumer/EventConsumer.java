@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
@@ -105,10 +106,11 @@ public final class EventConsumer {
      *     not reply within 30 seconds
      */
     public CompletionStage<ConsumerStatus> status() {
-        return askAllShares(new ConsumerShare.GetReport()).thenApply(reports -> {
+        CompletionStage<SortedMap<Integer, StatusReport>> reports = queryReports();
+        return ConsumerOverview.query(consumer, reports).thenCombine(reports, (overview, byShare) -> {
             SortedMap<Integer, String> failures = new TreeMap<>();
-            byShare(reports).forEach((share, report) -> report.failure().ifPresent(text -> failures.put(share, text)));
-            ConsumerOverview overview = ConsumerOverview.combine(consumer, byShare(reports));
+            overview.stalled().forEach(stall -> failures.put(stall.share(), stall.reason()));
+            byShare.forEach((share, report) -> report.failure().ifPresent(text -> failures.put(share, text)));
             return new ConsumerStatus(overview.isPaused(), overview.lag(), failures);
         });
     }
@@ -120,7 +122,7 @@ public final class EventConsumer {
      * @return a stage with the stalled shares, ordered by number. It fails like {@link #status}
      */
     public CompletionStage<List<StalledShare>> stalledShares() {
-        return queryOverview().thenApply(ConsumerOverview::stalled);
+        return ConsumerOverview.query(consumer, queryReports()).thenApply(ConsumerOverview::stalled);
     }
 
     /**
@@ -130,7 +132,9 @@ public final class EventConsumer {
      * @return a stage with the records, newest first. It fails like {@link #status}
      */
     public CompletionStage<List<SkippedEvent>> skippedEvents() {
-        return queryOverview().thenApply(ConsumerOverview::skipped);
+        return queryReports()
+                .thenApply(
+                        reports -> ConsumerOverview.combine(consumer, reports).skipped());
     }
 
     /**
@@ -154,9 +158,9 @@ public final class EventConsumer {
         String key = EventRef.keyOf(consumer.typeName(), Objects.requireNonNull(entityId, "entityId"), sequenceNr);
         Optional<String> obstacle = consumer.host().whySkipsCannotBeStored();
         if (obstacle.isPresent()) {
-            return CompletableFuture.failedFuture(skipRefused(obstacle.get()));
+            return ContextualFuture.failed(skipRefused(obstacle.get()));
         }
-        return consumer.collectAvailableReports(SKIP_LOOKUP_TIMEOUT)
+        return ContextualFuture.following(consumer.collectAvailableReports(SKIP_LOOKUP_TIMEOUT))
                 .thenCompose(reports -> consumer.host()
                         .entity(
                                 ConsumerShare.class,
@@ -201,9 +205,8 @@ public final class EventConsumer {
         return new IllegalStateException("the consumer [" + consumer.name() + "] skipped nothing: " + reason);
     }
 
-    private CompletionStage<ConsumerOverview> queryOverview() {
-        return askAllShares(new ConsumerShare.GetReport())
-                .thenApply(reports -> ConsumerOverview.combine(consumer, byShare(reports)));
+    private CompletionStage<SortedMap<Integer, StatusReport>> queryReports() {
+        return askAllShares(new ConsumerShare.GetReport()).thenApply(EventConsumer::byShare);
     }
 
     private static SortedMap<Integer, StatusReport> byShare(List<StatusReport> reports) {
@@ -218,7 +221,7 @@ public final class EventConsumer {
 
     /** Sends a request to all shares and returns their replies, ordered by share number. */
     private <R> CompletionStage<List<R>> askAllShares(Request<ConsumerShare, R> request) {
-        CompletionStage<List<R>> all = CompletableFuture.completedFuture(new ArrayList<>());
+        CompletionStage<List<R>> all = ContextualFuture.completed(new ArrayList<>());
         for (ShareId shareId : consumer.shareIds()) {
             CompletionStage<R> reply = consumer.host()
                     .entity(ConsumerShare.class, shareId.entityId())

@@ -11,12 +11,14 @@ import dev.muster.persistence.reading.ConsumerLog.Selection;
 import dev.muster.persistence.reading.SelectiveEventReader;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.reading.StoreReader.EventPage;
+import dev.muster.runtime.admin.MessageEndpoints;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.bridge.ConsumedTypes;
+import dev.muster.sharding.bridge.OverdueMessages;
 import dev.muster.sharding.bridge.StoredSizes;
 import dev.muster.sharding.foundation.codec.DeletionHold;
 import dev.muster.sharding.foundation.threads.Platform;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -66,6 +69,12 @@ final class NodeConsumerHost implements ConsumerHost {
     @Override
     public void awaitMessagesDelivered(String consumerKey) {
         new DeliveryBarrier(node, consumerKey, DeliveryBarrier.MAX_STALL).awaitAllDelivered();
+    }
+
+    @Override
+    public CompletionStage<List<OverdueMessages.Row>> findRefusedMessages(String consumerKey, Executor executor) {
+        return CompletableFuture.completedFuture(consumerKey)
+                .thenApplyAsync(key -> MessageEndpoints.queryRefused(node.system(), key), executor);
     }
 
     @Override

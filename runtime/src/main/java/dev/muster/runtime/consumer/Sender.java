@@ -18,7 +18,8 @@ public interface Sender {
     /**
      * Sends a message to an entity. The receiver handles it exactly once, and handles messages that result from the
      * events of one source entity in the order of those events. If the receiver rejects the message, the rejection is
-     * logged and the consumer continues.
+     * logged and the consumer continues. A message that {@code checkRequests} refuses is retried instead, and appears in
+     * {@link EventConsumer#stalledShares}.
      *
      * @param type the receiver's entity class, which must be event sourced or durable
      * @param id the receiver's entity id

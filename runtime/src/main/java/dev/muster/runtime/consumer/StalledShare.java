@@ -11,7 +11,8 @@ import java.util.Optional;
  *
  * @param consumer the consumer's name
  * @param share the share's number, from 0 to 15
- * @param event the event at which the share is stalled; empty if it cannot read its offset or the event log
+ * @param event the event at which the share is stalled; empty if it cannot read its offset or the event log, or if a
+ *     receiver's {@code checkRequests} refuses a message, which holds up only that source entity's messages to it
  * @param since when the first of the attempts failed, or when the call that hangs began
  * @param attempts the number of attempts so far
  * @param reason why the last attempt failed

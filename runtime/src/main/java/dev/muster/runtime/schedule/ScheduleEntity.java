@@ -9,6 +9,7 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
@@ -288,10 +289,15 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
             receiver.tell(job.request());
             return write;
         }
+        String name = id();
         return write.thenRun(saved -> {
             openAsks.incrementAndGet();
-            Object unused = receiver.ask(job.request(), MAX_ASK_TIMEOUT)
-                    .whenComplete((reply, failure) -> openAsks.decrementAndGet());
+            Object unused = receiver.ask(job.request(), MAX_ASK_TIMEOUT).whenComplete((reply, failure) -> {
+                openAsks.decrementAndGet();
+                if (failure instanceof RequestRejected rejected) {
+                    reports.onRejected(name, occurrence, rejected);
+                }
+            });
         });
     }
 

@@ -2,6 +2,7 @@ package dev.muster.runtime.schedule;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.feature.MetricList;
+import dev.muster.sharding.RequestRejected;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
@@ -56,6 +57,14 @@ final class ScheduleReports {
                 "The schedule [{}] skips its occurrence of {}, because its previous job has not finished. Only the latest occurrence waits for that job",
                 schedule,
                 occurrence);
+    }
+
+    void onRejected(String schedule, Instant occurrence, RequestRejected rejection) {
+        LOG.warn(
+                "The request of the schedule [{}] for {} was rejected, and is not sent again: [{}]",
+                schedule,
+                occurrence,
+                rejection.getMessage());
     }
 
     void onOccurrencesMerged(String schedule) {

@@ -5,6 +5,7 @@ import dev.muster.sharding.core.outbox.RepairCommand.Action;
 import dev.muster.sharding.core.outbox.RepairCommand.Status;
 import dev.muster.sharding.core.shard.OverdueWork;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,7 +42,14 @@ public final class OverdueMessages {
             int attempts,
             int queuedBehind,
             boolean answered,
-            String lastFailure) {}
+            String lastFailure) {
+        /** Returns whether this is a message of a consumer, which its receiver's check has refused. */
+        public boolean isRefusedMessageOf(String consumerKey) {
+            return type.equals(Forwarder.TYPE_NAME)
+                    && id.startsWith(consumerKey + "|")
+                    && FailureCodec.describesRefusal(lastFailure);
+        }
+    }
 
     /**
      * The outcome of a repair, which is unknown if it is neither done nor refused. The component names are part of the

@@ -229,6 +229,11 @@ public final class HandlerRegistry {
                         code == null ? new RequestRejected(reason) : RequestRejected.withCode(code, reason, outcome));
     }
 
+    /** Returns whether an {@code onRejected} handler or a workflow gets the rejection of an outbox message. */
+    public boolean hasRejectionHandler(String tag, Object message) {
+        return findTaggedHandler(tag) != null || selectRejectionHandler(message) != null;
+    }
+
     /** Returns whether an {@code onReply} handler gets the reply to an outbox message. */
     public boolean hasReplyHandler(String tag, Object message) {
         return findTaggedHandler(tag) == null && selectReplyHandler(message) != null;

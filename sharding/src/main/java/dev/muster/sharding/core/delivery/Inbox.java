@@ -140,14 +140,14 @@ public final class Inbox {
 
     private @Nullable EncodedReply challengeUnlessTokenMatches(OutboxMessageKey key) {
         Long token = challengeTokens.get(key.origin());
-        if (token != null && token == key.token()) {
+        if (token != null && token == (key.token() & ~OutboxMessageKey.REFUSAL_BIT)) {
             return null;
         }
         if (token == null) {
             if (challengeTokens.size() == MAX_CHALLENGES) {
                 challengeTokens.remove(challengeTokens.keySet().iterator().next());
             }
-            lastToken++;
+            lastToken = (lastToken | OutboxMessageKey.REFUSAL_BIT) + 1; // The next token without that bit.
             token = lastToken;
             challengeTokens.put(key.origin(), token);
         }

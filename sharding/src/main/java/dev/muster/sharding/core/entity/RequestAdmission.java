@@ -126,6 +126,11 @@ public final class RequestAdmission {
                             delivery.label()
                                     + " has refused this request, but an earlier attempt at it may have run: "
                                     + rejection.reason());
+        } else if (refusal instanceof BehaviorOutput.Reject rejection
+                && delivery.key() instanceof OutboxMessageKey key
+                && !key.acceptsRefusal()) {
+            delivery.replyTo()
+                    .replyEncoded(FailureCodec.refused(key.token() | OutboxMessageKey.REFUSAL_BIT, rejection.reason()));
         } else if (refusal instanceof BehaviorOutput.Reject rejection) {
             if (delivery.replyTo().isOneWay()) {
                 rejector.logDroppedTell(delivery.label() + " has refused " + WireNames.displayName(request.getClass())

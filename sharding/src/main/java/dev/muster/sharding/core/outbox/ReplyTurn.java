@@ -5,6 +5,7 @@ import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.HandlerRegistry;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
@@ -88,6 +89,8 @@ final class ReplyTurn extends Turn {
             relay.confirmErasure(outcome);
         } else if (notice instanceof InboxNotice.Challenge challenge) {
             outbox.onChallenge(message, challenge.token());
+        } else if (notice instanceof InboxNotice.Refused refused && handlesRejection()) {
+            outbox.onChallenge(message, refused.token());
         } else if (notice instanceof InboxNotice.AlreadyHandled) {
             outbox.onReply(message);
         } else {
@@ -113,6 +116,13 @@ final class ReplyTurn extends Turn {
                     + newer.recordName() + ", which only the release that is being rolled out reads");
         }
         return instance.behavior().receiveReply(message.tag(), request, valueOf(reply));
+    }
+
+    private boolean handlesRejection() {
+        HandlerRegistry handlers = instance().behavior().handlers();
+        return handlers.hasResponseHandlers()
+                && handlers.hasRejectionHandler(
+                        message.tag(), instance().typeContext().outboxSender().decodeMessage(message));
     }
 
     private static @Nullable Object valueOf(@Nullable Object reply) {

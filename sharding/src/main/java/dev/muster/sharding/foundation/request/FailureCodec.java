@@ -41,6 +41,7 @@ public final class FailureCodec {
     private static final int CODE_OFFSET = 2;
 
     private static final String HANDLED = "handled";
+    private static final String REFUSED = "refused by checkRequests(...): ";
     private static final String NOTHING_DONE = "; nothing was done";
     private static final String OVERTAKEN = "; nothing was done, and later requests have gone ahead";
     private static final String EVICTED = " requests waiting for a deferred reply";
@@ -150,6 +151,18 @@ public final class FailureCodec {
         return EncodedReply.failure(ReplyStatus.FORGOTTEN, Long.toString(token));
     }
 
+    /** Encodes {@link InboxNotice.Refused}. Earlier releases take it for a challenge, and return the token. */
+    public static EncodedReply refused(long token, String reason) {
+        String text = Unicode.truncate(REFUSED + reason, EncodedReply.MAX_TEXT_LENGTH);
+        return new EncodedReply(
+                ReplyStatus.FORGOTTEN, Long.toString(token), new Cbor(text.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Returns whether the description of a message's last failure is that of {@link InboxNotice.Refused}. */
+    public static boolean describesRefusal(String description) {
+        return description.contains(REFUSED);
+    }
+
     /** Encodes {@link InboxNotice.ErasureBlocked}, with 1 to 32 probes. */
     public static EncodedReply erasureBlocked(String text, List<Long> probes) {
         String marker = probes.stream().map(Long::toHexString).collect(Collectors.joining(" ", " [waits for ", "]"));
@@ -214,7 +227,14 @@ public final class FailureCodec {
                         unknownIf(RETURN_ENDINGS.stream().anyMatch(text::endsWith)),
                         text,
                         null);
-            case FORGOTTEN -> new RequestFailure(FailureReason.KEY_EXPIRED, UNKNOWN, text, decodeForgotten(text));
+            case FORGOTTEN ->
+                value.size() > 0 && decodeForgotten(text) instanceof InboxNotice.Challenge challenge
+                        ? new RequestFailure(
+                                FailureReason.REJECTED,
+                                NOT_APPLIED,
+                                new String(value.bytes(), StandardCharsets.UTF_8),
+                                new InboxNotice.Refused(challenge.token()))
+                        : new RequestFailure(FailureReason.KEY_EXPIRED, UNKNOWN, text, decodeForgotten(text));
         };
     }
 

@@ -18,6 +18,12 @@ public sealed interface InboxNotice {
         public static final long ERASURE_TOKEN = Long.MAX_VALUE;
     }
 
+    /**
+     * The receiver's check has refused the message, and nothing is stored. A sender that handles rejections returns the
+     * token, which makes the refusal a stored rejection. Any other sender retries, so that the message is not lost.
+     */
+    record Refused(long token) implements InboxNotice {}
+
     /** The message would erase the receiver, which must first empty its outbox. The probes detect a deadlock. */
     record ErasureBlocked(List<Long> probes) implements InboxNotice {}
 

@@ -8,6 +8,13 @@ package dev.muster.sharding.foundation.request;
  *     it issued none
  */
 public record OutboxMessageKey(Origin origin, long number, long token) implements DeliveryKey {
+    /** Set in the token once the sender has accepted a {@linkplain InboxNotice.Refused refusal}. */
+    public static final long REFUSAL_BIT = 1;
+
+    public boolean acceptsRefusal() {
+        return (token & REFUSAL_BIT) != 0;
+    }
+
     /**
      * The sending entity.
      *

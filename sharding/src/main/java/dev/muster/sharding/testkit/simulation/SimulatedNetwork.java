@@ -19,6 +19,7 @@ import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestFailure;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.subscription.TopicEntity;
@@ -229,7 +230,8 @@ final class SimulatedNetwork {
 
     private static String describe(Message message, EncodedReply reply) {
         if (reply.status() != ReplyStatus.SUCCESS) {
-            return FailureCodec.decode(reply).toException().getClass().getSimpleName() + ": " + reply.text();
+            RequestFailure failure = FailureCodec.decode(reply);
+            return failure.toException().getClass().getSimpleName() + ": " + failure.message();
         }
         TypeProtocol protocol = message.origin().protocol();
         Object value = protocol.decodeReply(
