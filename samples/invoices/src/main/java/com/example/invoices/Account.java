@@ -2,12 +2,10 @@ package com.example.invoices;
 
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestRejected;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The invoices of one account, whose id is its tenant, a slash and a number. */
+/** The invoices of one account, whose id is its tenant, a colon and a number. */
 public final class Account extends EventSourcedEntity<Account, Account.State, InvoiceIssued> {
     public record State(List<InvoiceIssued> invoices) {}
 
@@ -15,18 +13,17 @@ public final class Account extends EventSourcedEntity<Account, Account.State, In
 
     public record GetInvoices() implements Request<Account, List<InvoiceIssued>> {}
 
+    public record Erase() implements Request<Account, Void> {}
+
     public Account() {
         super(new State(List.of()));
-        storeContextWithEvents("user");
-        checkRequests((request, context) -> {
-            if (!context.get("tenant").equals(Optional.of(id().split("/")[0]))) {
-                throw RequestRejected.withCode("forbidden", "This account belongs to another tenant.");
-            }
-        });
+        checkRequests((request, context) -> Tenants.check(id(), context));
+        storeContextWithEvents("user", "tenant");
         on(
                 Issue.class,
                 issue -> persist(Events.issued(issue.customer(), issue.cents())).thenDone());
         on(GetInvoices.class, query -> reply(state().invoices()));
+        on(Erase.class, erase -> forget().thenDone());
     }
 
     @Override

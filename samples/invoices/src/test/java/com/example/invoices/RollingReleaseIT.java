@@ -89,7 +89,7 @@ class RollingReleaseIT {
     }
 
     private static EntityRef<Account> account(Node node, int number, String user, String tenant) {
-        return node.entity(Account.class, "acme/" + number)
+        return node.entity(Account.class, "acme:" + number)
                 .withContext(RequestContext.of("user", user).with("tenant", tenant));
     }
 
