@@ -2,6 +2,8 @@ package dev.muster.runtime.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.muster.runtime.Node;
@@ -37,7 +39,10 @@ class OpenApiDocumentTest {
         public record Page<T>(List<T> items) {}
 
         @Wire(version = 2)
-        public record Put(Item item) implements Request<Shelf, Page<Item>> {}
+        public record Put(
+                Item item,
+                @JsonIgnore String secret,
+                @JsonIgnoreProperties("note") Optional<Item> spare) implements Request<Shelf, Page<Item>> {}
 
         @Wire("Put")
         record FirstPut(String name) {}
@@ -49,7 +54,10 @@ class OpenApiDocumentTest {
             super(0L);
             on(Put.class, put -> reply(new Page<>(List.of(put.item()))));
             on(Count.class, count -> reply(new Page<>(List.of(state()))));
-            upcastRequest(FirstPut.class, Put.class, old -> new Put(new Item(old.name(), Optional.empty())));
+            upcastRequest(
+                    FirstPut.class,
+                    Put.class,
+                    old -> new Put(new Item(old.name(), Optional.empty()), "", Optional.empty()));
         }
     }
 
@@ -71,6 +79,14 @@ class OpenApiDocumentTest {
     @AfterAll
     static void stop() {
         node.close();
+    }
+
+    @Test
+    void omits_hidden_properties_and_gives_a_filtered_class_its_own_schema() {
+        String spare = document.findValue("spare").findValue("$ref").asText().substring(1);
+
+        assertThat(document.toString()).doesNotContain("secret");
+        assertThat(document.at(spare + "/properties").fieldNames()).toIterable().containsExactly("name");
     }
 
     @Test

@@ -214,9 +214,9 @@ final class ExposedProperties {
 
     /** A property can be split, as with an ignored getter and an annotated parameter. */
     private boolean overridesIgnoral(AnnotatedMember member) {
-        return (direction == JsonDirection.REPLY
-                        ? member instanceof AnnotatedMethod
-                        : member instanceof AnnotatedParameter)
+        boolean isGetter = member instanceof AnnotatedMethod method && method.getParameterCount() == 0;
+        return !(member instanceof AnnotatedField)
+                && isGetter == (direction == JsonDirection.REPLY)
                 && member.hasAnnotation(JsonProperty.class)
                 && !annotations.hasIgnoreMarker(member);
     }
@@ -230,14 +230,11 @@ final class ExposedProperties {
                                 || (member instanceof AnnotatedField field && checker.isFieldVisible(field)));
     }
 
-    /** Returns the getters, the field and the constructor parameter, any of which may have the annotations. */
+    /** Returns the accessors, the field and the constructor parameter, any of which may have the annotations. */
     private static List<AnnotatedMember> membersOf(AnnotatedClass owner, Component component) {
         List<AnnotatedMember> members = new ArrayList<>();
         for (AnnotatedMethod method : owner.memberMethods()) {
-            String name = method.getName().split("-", 2)[0]; // Kotlin adds a suffix for a value class.
-            if (method.getParameterCount() == 0
-                    && (name.equals(component.name())
-                            || (!component.owner().isRecord() && name.equalsIgnoreCase("get" + component.name())))) {
+            if (isAccessorOf(method, component)) {
                 members.add(method);
             }
         }
@@ -267,6 +264,19 @@ final class ExposedProperties {
             }
         }
         return members;
+    }
+
+    private static boolean isAccessorOf(AnnotatedMethod method, Component component) {
+        String property = component.name();
+        if (component.owner().isRecord()) {
+            return method.getParameterCount() == 0 && method.getName().equals(property);
+        }
+        String name =
+                method.getName().split("[-$]", 2)[0]; // Kotlin adds a suffix for value classes and internal members.
+        return method.getParameterCount() == 0
+                ? name.equals(property) || name.equalsIgnoreCase("get" + property)
+                : method.getParameterCount() == 1
+                        && name.equalsIgnoreCase("set" + property.replaceFirst("^is(?=[A-Z])", ""));
     }
 
     private void add(String wireName, String name, Class<?> type, List<AnnotatedMember> members) {

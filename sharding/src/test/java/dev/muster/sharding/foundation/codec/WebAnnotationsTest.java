@@ -9,10 +9,13 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import dev.muster.sharding.CapturedLog;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.WireBean;
 import dev.muster.sharding.foundation.json.JsonCodec;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -51,6 +54,65 @@ class WebAnnotationsTest {
     }
 
     static final class Opaque {}
+
+    @WireBean
+    @tools.jackson.databind.annotation.JsonNaming(
+            tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy.class)
+    static final class Modern {
+        @JsonProperty(required = true)
+        public String zipCode;
+    }
+
+    interface Credentials {
+        @JsonIgnore
+        String password();
+    }
+
+    record User(String name, String password) implements Credentials {
+        @JsonIgnore
+        public Optional<String> getName() {
+            return Optional.of(name);
+        }
+    }
+
+    @WireBean
+    static final class Card {
+        private String number = "12345678";
+        private long pin = 1234;
+        private String holder = "ann";
+
+        @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+        public String getNumber() {
+            return "****" + number.substring(4);
+        }
+
+        @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+        public boolean getPin() {
+            return pin != 0;
+        }
+
+        @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+        public Optional<String> getHolder() {
+            return Optional.of(holder);
+        }
+    }
+
+    @Test
+    void an_inherited_annotation_hides_a_component_but_one_on_another_getter_does_not() throws IOException {
+        User user = new User("ann", "secret");
+
+        assertThat(stream(user))
+                .isEqualTo(new ObjectMapper().writeValueAsString(user))
+                .doesNotContain("secret");
+    }
+
+    @Test
+    void a_read_only_property_is_sent_as_its_getter_returns_it() throws IOException {
+        assertThat(new JsonCodec(TypeCodec.of(Card.class)).write(new Card(), JsonDirection.REPLY))
+                .asString(UTF_8)
+                .isEqualTo("{\"holder\":\"ann\",\"number\":\"****5678\"}")
+                .isEqualTo(stream(new Card()));
+    }
 
     @Test
     void a_filter_reaches_through_optionals_sealed_types_and_record_keys() throws IOException {
@@ -97,6 +159,18 @@ class WebAnnotationsTest {
     @Test
     void a_streamed_context_has_its_entries() throws IOException {
         assertThat(stream(List.of(RequestContext.of("user", "ann")))).isEqualTo("[{\"user\":\"ann\"}]");
+    }
+
+    @Test
+    void a_bean_gets_one_warning_as_soon_as_it_is_described() throws IOException {
+        try (CapturedLog log = new CapturedLog()) {
+            WireCodec.versionedTypeName(Modern.class);
+            assertThat(log.containing("@JsonProperty(required) on zipCode, Jackson 3's @JsonNaming on Modern"))
+                    .hasSize(1);
+
+            stream(new Modern());
+            assertThat(log.containing("Modern")).hasSize(1);
+        }
     }
 
     private static String stream(Object value) throws IOException {
