@@ -126,6 +126,8 @@ class ApiCallsTest {
 
     @Test
     void a_timeout_has_an_unknown_outcome() {
+        post(api, "Till/slow/Get", ""); // A request that is still waiting for its shard is known not to have run.
+
         assertProblem(post(api, "Till/slow/Hold", "", "Muster-Timeout-Ms", "20"), ProblemType.TIMEOUT);
     }
 
