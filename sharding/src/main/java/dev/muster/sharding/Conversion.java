@@ -39,7 +39,8 @@ public sealed interface Conversion {
 
     /**
      * Declares that a JavaBean or Lombok class is sent and stored like a record with the same properties. Jackson's
-     * annotations select and name the properties. {@link WireBean} does the same for a class that you can change.
+     * annotations name the properties, and hide them only from outside callers.
+     * {@link WireBean} does the same for a class that you can change.
      */
     static Conversion bean(Class<?> type) {
         return new Bean(type, null);

@@ -211,7 +211,10 @@ final class BeanClass implements RecordLikeClass {
         Object target = instantiate(values);
         for (int index = omitted.nextClearBit(0); index < values.length; index = omitted.nextClearBit(index + 1)) {
             try {
-                target = set(target, index, values[index]);
+                // The setter of a write-only field may be as slow as a password hash, but a builder may require it.
+                if (buildMethod != null || !isInternal(index)) {
+                    target = set(target, index, values[index]);
+                }
             } catch (InvocationTargetException refusal) {
                 refusals.put(index, refusal);
             }
@@ -243,13 +246,14 @@ final class BeanClass implements RecordLikeClass {
     private void assignAll(Object bean, @Nullable Object[] values, boolean[] isStored)
             throws ReflectiveOperationException {
         for (int index = 0; index < values.length; index++) {
-            if (isStored[index] && properties.get(index).isInternal() && !holds(bean, index, values[index])) {
+            if (isStored[index] && isInternal(index) && !holds(bean, index, values[index])) {
                 assign(bean, index, values[index]);
             }
         }
         // Properties come last, because a release that lacks an internal field may have left that field outdated.
         for (int index = 0; index < values.length; index++) {
             if (isStored[index]
+                    && !isInternal(index)
                     && !holds(bean, index, values[index])
                     && !assign(bean, index, values[index])
                     && buildMethod == null) {

@@ -138,6 +138,12 @@ final class BeanProperties {
                         false));
             }
         }
+        if (creator.getParameterCount() > 0) { // The deserializer has no property for a hidden parameter.
+            for (SettableBeanProperty parameter :
+                    deserializer.getValueInstantiator().getFromObjectArguments(config)) {
+                settable.put(parameter.getName(), parameter);
+            }
+        }
         Map<Field, String> names = findNames(mapper, javaType, remaining);
         for (Field field : remaining) {
             String name = names.getOrDefault(field, field.getName());
@@ -145,7 +151,7 @@ final class BeanProperties {
                     .anyMatch(other -> other.component().name().equals(name));
             Component component =
                     toComponent(type, isTaken ? field.getDeclaringClass().getSimpleName() + "_" + name : name, field);
-            SettableBeanProperty setter = settable.get(component.name());
+            SettableBeanProperty setter = isTaken ? null : settable.get(name);
             Mutator mutator =
                     setter != null && wrap(setter.getType().getRawClass()).isAssignableFrom(wrap(field.getType()))
                             ? toMutator(setter, false)
