@@ -167,16 +167,22 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
 
     private String declareProperties(String prefix) {
         String properties = join("", field -> """
-    private TYPE NAME;
+    HIDING private TYPE NAME;
     @com.fasterxml.jackson.annotation.JsonProperty("WIRE") public TYPE getNAME() { return NAME; }
     @com.fasterxml.jackson.annotation.JsonProperty("WIRE") public void setNAME(TYPE value) { NAME = value; }
     """.replace("TYPE", field.type().toJava(prefix))
                 .replace("NAME", field.name())
-                .replace("WIRE", field.wireName()));
+                .replace("WIRE", field.wireName())
+                .replace("HIDING", drawHiding(field)));
         return properties
                 + (fields.isEmpty() ? "" : name + "() {} ")
                 + declareCommonMembers(
                         prefix, join("", field -> "this." + field.name() + " = " + field.name() + "; "), "");
+    }
+
+    /** The annotation changes whenever a release adds or removes a component. */
+    private String drawHiding(Field field) {
+        return (field.id() + fields.size()) % 3 == 0 ? "@com.fasterxml.jackson.annotation.JsonIgnore" : "";
     }
 
     private String declareConversion(String prefix, String components) {

@@ -59,6 +59,7 @@ class BeanDefaultsRolloutTest {
         @WireBean
         static final class Note implements Request<New, Void> {
             public String author;
+            public String language = "en";
             public List<String> tags = List.of();
         }
 
@@ -122,6 +123,30 @@ class BeanDefaultsRolloutTest {
                 .isInstanceOf(ReleaseMismatchException.class);
         assertThat(old.findUnreadableInRequest("Profile", "Profile", NEW.encodeStoredRequest(note)))
                 .isPresent();
+    }
+
+    @Test
+    void a_value_that_replaces_an_initial_one_is_not_sent_to_an_old_release() {
+        New.Note note = new New.Note();
+        note.language = "de";
+
+        assertThatThrownBy(() -> OLD.decodeRequest(NEW.encodeSentRequest(note)))
+                .isInstanceOf(ReleaseMismatchException.class);
+    }
+
+    @Test
+    void an_old_node_changes_an_element_whose_new_properties_have_their_initial_values() {
+        EncodedValue stored = NEW.encodeState(new New.State(null, List.of(new New.Customer())));
+
+        EncodedValue kept = rewrite(stored, old -> {});
+        EncodedValue next = rewrite(kept, old -> old.friends().get(0).name = "bob");
+
+        assertThat(OLD.decodeState(kept).ignored()).allMatch(Decoded.Ignored::isNull);
+        assertThat(((New.State) NEW.decodeState(next).valueEvenIfPartial())
+                        .friends()
+                        .get(0)
+                        .plan)
+                .isEqualTo("free");
     }
 
     private EncodedValue rewrite(EncodedValue stored, Consumer<Old.State> change) {
