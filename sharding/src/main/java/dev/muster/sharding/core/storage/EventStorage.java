@@ -2,8 +2,9 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.membership.store.RejectedWriteException;
 import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
-import dev.muster.sharding.core.behavior.StateGuard;
+import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.delivery.StoredReply;
@@ -47,8 +48,8 @@ final class EventStorage implements EntityStorage {
     /** The number of the last entry, including those of a write that is in progress. */
     private long lastSequenceNr;
 
-    /** Null if the type of the state is immutable. */
-    private final @Nullable EventStateGuard guard;
+    /** Undoes {@code apply} for the write that is being prepared. Null unless that write may still be discarded. */
+    private @Nullable Consumer<EntityBehavior> undoApply;
 
     private @Nullable UnreadableData unreadableData;
     private boolean isErasing;
@@ -58,7 +59,6 @@ final class EventStorage implements EntityStorage {
         this.type = type;
         this.store = store;
         this.budget = budget;
-        this.guard = type.protocol().hasMutableState() ? new EventStateGuard(type.protocol()) : null;
     }
 
     @Override
@@ -116,7 +116,10 @@ final class EventStorage implements EntityStorage {
         if (!changes.isEmpty()) {
             stored.add(new StoredDeliveryState(changes));
         }
-        return new EncodedWrite(bytes, stored, () -> append(stored));
+        return new EncodedWrite(bytes, stored, () -> {
+            dropBackup();
+            append(stored);
+        });
     }
 
     /** The result has the form of any other write: its events, and then one entry with all other changes. */
@@ -144,28 +147,30 @@ final class EventStorage implements EntityStorage {
     }
 
     @Override
-    public StateGuard stateGuard() {
-        return guard == null ? StateGuard.NONE : guard;
-    }
-
-    @Override
-    public void onWriteAccepted() {
-        if (guard != null) {
-            guard.onWriteAccepted();
-        }
+    public void dropBackup() {
+        undoApply = null;
     }
 
     @Override
     public void backUpState(Instance instance) {
-        if (guard != null) {
-            guard.beforeApply(instance.behavior().state());
+        if (type.protocol().hasMutableState()) {
+            try {
+                undoApply = new StateBackup(
+                        type.protocol(),
+                        type.protocol().encodeState(instance.behavior().state()))::restore;
+            } catch (UnserializableMessage unserializable) { // Such an entity works without snapshots.
+                undoApply = behavior -> {
+                    throw unserializable;
+                };
+            }
         }
     }
 
     @Override
     public void restoreCommittedState(Instance instance) {
-        if (guard != null) {
-            instance.behavior().restoreState(guard.undo(instance.behavior().state()));
+        if (undoApply != null) {
+            undoApply.accept(instance.behavior());
+            undoApply = null;
         }
     }
 

@@ -53,17 +53,22 @@ public final class ExposedShapes {
         struct.properties().forEach((name, property) -> {
             NameFilter inner = ExposedProperties.of(struct.type(), direction).enter(name, filter);
             if (inner == null) {
-                // Java has a default for everything: null, zero or false.
-                hidden.put(
-                        name,
-                        KotlinMetadata.of(struct.type()).parameters().isEmpty()
-                                ? new ValueShape.Property(property.shape(), true)
-                                : property);
+                hidden.put(name, hide(struct.type(), property));
             } else {
                 exposed.put(name, new ValueShape.Property(reduce(property.shape(), inner), property.hasDefault()));
             }
         });
         return result;
+    }
+
+    /** Java has a default for everything, but the constructor of a record often copies its collections. */
+    private static ValueShape.Property hide(Class<?> owner, ValueShape.Property property) {
+        boolean isCollection =
+                property.shape() instanceof ValueShape.Sequence || property.shape() instanceof ValueShape.Dictionary;
+        return (owner.isRecord() && isCollection && !RecordCode.isPlain(owner))
+                        || !KotlinMetadata.of(owner).parameters().isEmpty()
+                ? property
+                : new ValueShape.Property(property.shape(), true);
     }
 
     /** A filtered use of a class needs its own schema, whose name must not reveal the hidden names. */

@@ -12,6 +12,9 @@ import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
 import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
@@ -20,7 +23,9 @@ import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import com.fasterxml.jackson.databind.ser.ResolvableSerializer;
 import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
+import com.fasterxml.jackson.databind.ser.std.DateSerializer;
 import com.fasterxml.jackson.databind.ser.std.SerializableSerializer;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.ValueShape.Union;
@@ -28,6 +33,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.sql.Time;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
@@ -96,7 +102,7 @@ public final class JsonEncoder {
     }
 
     private static SimpleModule createModule(Modifier modifier) {
-        return new FilteringModule()
+        return new FilteringModule(modifier.tagsSubtypes)
                 .setSerializerModifier(modifier)
                 .addSerializer(OffsetDateTime.class, new OffsetDateTimeSerializer());
     }
@@ -110,14 +116,34 @@ public final class JsonEncoder {
     private static final class FilteringModule extends SimpleModule {
         private static final long serialVersionUID = 1L;
 
-        FilteringModule() {
+        private final boolean isUndeclared;
+
+        FilteringModule(boolean isUndeclared) {
             super("muster-json");
+            this.isUndeclared = isUndeclared;
         }
 
         @Override
         public void setupModule(SetupContext context) {
             super.setupModule(context);
             context.insertAnnotationIntrospector(new ExposureFilter.Introspector());
+            if (isUndeclared) {
+                context.insertAnnotationIntrospector(new JacksonDates());
+            }
+        }
+    }
+
+    /** Existing routes send a date as Jackson does, unless the application has declared a conversion. */
+    private static final class JacksonDates extends NopAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public @Nullable Object findSerializer(Annotated annotated) {
+            if (annotated instanceof AnnotatedClass
+                    && Converters.find(annotated.getRawType()) instanceof DateConverter) {
+                return annotated.getRawType() == Time.class ? ToStringSerializer.instance : DateSerializer.instance;
+            }
+            return null;
         }
     }
 

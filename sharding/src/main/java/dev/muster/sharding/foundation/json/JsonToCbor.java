@@ -306,7 +306,7 @@ final class JsonToCbor {
         }
     }
 
-    /** A hidden Kotlin property that is not nullable and has no default needs some value. */
+    /** A hidden property that is not nullable and has no default needs some value. */
     private void writeEmpty(ValueShape shape) throws IOException {
         if (shape instanceof ValueShape.Sequence) {
             write(shape, List.of(), JsonPath.ROOT);

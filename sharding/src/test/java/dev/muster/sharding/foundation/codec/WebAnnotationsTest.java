@@ -19,6 +19,8 @@ import dev.muster.sharding.WireBean;
 import dev.muster.sharding.foundation.json.JsonCodec;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -171,6 +173,23 @@ class WebAnnotationsTest {
             stream(new Modern());
             assertThat(log.containing("Modern")).hasSize(1);
         }
+    }
+
+    @Test
+    void a_hidden_list_of_a_record_is_empty() {
+        record Note(String text, @JsonIgnore List<String> drafts) {
+            Note {
+                drafts = List.copyOf(drafts);
+            }
+        }
+
+        assertThat(new JsonCodec(TypeCodec.of(Note.class)).readStrictly("{\"text\":\"a\"}".getBytes(UTF_8)))
+                .isEqualTo(new Note("a", List.of()));
+    }
+
+    @Test
+    void a_route_sends_a_date_in_milliseconds() throws IOException {
+        assertThat(stream(Map.of("at", Date.from(Instant.ofEpochMilli(5))))).isEqualTo("{\"at\":5}");
     }
 
     private static String stream(Object value) throws IOException {
