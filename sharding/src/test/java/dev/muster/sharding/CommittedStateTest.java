@@ -148,7 +148,7 @@ class CommittedStateTest {
             IntStream.range(0, 120).forEach(item -> sourced.await(new Sourced.Put(item, Ending.WRITE)));
             kit.advance(UNTIL_PASSIVATED);
             assertThatThrownBy(() -> sourced.await(new Sourced.Put(-1, Ending.REJECT)))
-                    .hasMessageContaining("changed in place");
+                    .isInstanceOf(RequestRejected.class);
             sourced.await(new Sourced.Put(120, Ending.WRITE));
 
             assertThat(sourced.await(new Sourced.Get()).all())

@@ -75,7 +75,9 @@ public final class EntityBehavior {
     private long handlerCount;
     private boolean isEvaluatingQuery;
     private boolean appliesInPlace;
-    private StateGuard stateGuard = StateGuard.NONE;
+
+    /** Null if the state cannot be changed in place. */
+    private @Nullable StateGuard stateGuard;
 
     public EntityBehavior(String typeName, Runnable onActivate, Runnable onPassivate) {
         this.handlers = new HandlerRegistry(typeName);
@@ -267,15 +269,29 @@ public final class EntityBehavior {
     /** Returns the state to the entity's own code, which may change it in place. */
     Object exposeState() {
         Object current = state();
-        if (isActivating || sideEffects.isHandlerRunning()) {
-            stateGuard.beforeUse(current, isActivating);
+        if (stateGuard != null && sideEffects.isHandlerRunning()) {
+            stateGuard.beforeUse(current);
         }
         return current;
     }
 
-    /** Returns the state without what handlers have changed in place and not stored. */
-    public Object committedState() {
-        return stateGuard.committedState(state());
+    /** Returns whether a handler has changed the state in place since the last write. */
+    public boolean hasUnstoredChanges() {
+        return stateGuard != null && stateGuard.hasChanged();
+    }
+
+    /** Undoes those changes. If this throws, the entity must restart. */
+    public void undoUnstoredChanges() {
+        if (stateGuard != null) {
+            state = stateGuard.undo(state());
+        }
+    }
+
+    /** Is called when a write of events or of the state can no longer be discarded. */
+    public void onStateReplaced() {
+        if (stateGuard != null) {
+            stateGuard.onStateReplaced();
+        }
     }
 
     /** Returns whether {@code apply} has ever returned its argument, as it does when it changes the state in place. */
@@ -286,6 +302,7 @@ public final class EntityBehavior {
     /** Replaces the current state with a stored state or snapshot during recovery. */
     public void restoreState(Object snapshot) {
         state = snapshot;
+        onStateReplaced();
     }
 
     /** Applies a stored event to the state during recovery. */
@@ -721,7 +738,7 @@ public final class EntityBehavior {
             return List.of(BehaviorOutput.ofReply(reply.value()));
         }
         if (effect instanceof Effect.Reject<?> reject) {
-            state = state == null ? null : committedState();
+            undoUnstoredChanges();
             return List.of(new BehaviorOutput.Reject(
                     reject.code(), Objects.requireNonNullElse(reject.reason(), "no reason was given")));
         }

@@ -194,6 +194,9 @@ final class Commit {
     private void addWrite(Turn turn, EncodedWrite write) {
         turn.observation().recordWriteSize(write.bytes());
         instance.storage().onWriteAccepted();
+        if (!(turn.effect() instanceof BehaviorOutput.StoreDeliveryState)) {
+            instance.behavior().onStateReplaced();
+        }
         if (protocol().isDurable()) {
             writes.clear();
         }

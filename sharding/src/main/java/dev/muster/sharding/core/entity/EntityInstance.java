@@ -8,9 +8,11 @@ import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.FeatureSource;
 import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.behavior.ProcessState;
+import dev.muster.sharding.core.behavior.StateGuard;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.watch.UpdateLog;
 import java.util.Objects;
@@ -48,7 +50,10 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         this.turns = new TurnRunner(this);
         this.behavior = typeContext().createBehavior(mailbox.entityId());
         behavior.setFeatures(this);
-        behavior.setStateGuard(storage.stateGuard());
+        TypeProtocol protocol = typeContext().protocol();
+        if (protocol.hasMutableState() && protocol.process() == null) { // A process gives its steps copies.
+            behavior.setStateGuard(new StateGuard(protocol.isEventSourced(), () -> storage.committedState(this)));
+        }
         UpdateLog topicLog = behavior.topicLog();
         if (topicLog != null) {
             topicLog.chargeTo(mailbox.entities().budget());

@@ -50,7 +50,11 @@ final class WriteEncoder {
         }
         if (effect instanceof BehaviorOutput.StoreDeliveryState) {
             return typeContext.protocol().isDurable()
-                    ? storage.save(instance.behavior().committedState(), () -> prepareFullDeliveryState(turn))
+                    ? storage.save(
+                            instance.behavior().hasUnstoredChanges()
+                                    ? storage.committedState(instance)
+                                    : instance.behavior().state(),
+                            () -> prepareFullDeliveryState(turn))
                     : storage.persist(List.of(), RequestContext.empty(), () -> prepareDeliveryChanges(turn, List.of()));
         }
         DeliveryTracker tracker = instance.trackerIfPresent();

@@ -4,7 +4,6 @@ import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.behavior.StateGuard;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.foundation.codec.Envelope;
@@ -158,8 +157,9 @@ public interface EntityStorage {
     /** Is called when the write that is being prepared can no longer be discarded, although it has not started. */
     default void onWriteAccepted() {}
 
-    default StateGuard stateGuard() {
-        return StateGuard.NONE;
+    /** Returns the state without any changes in place. If this throws, the entity must restart. */
+    default Object committedState(Instance instance) {
+        throw new IllegalStateException("its state was changed outside apply, and only a replay can restore it");
     }
 
     /** Returns one write that stores what the given ones would store one after the other. */

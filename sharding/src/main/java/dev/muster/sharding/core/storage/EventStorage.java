@@ -116,10 +116,7 @@ final class EventStorage implements EntityStorage {
         if (!changes.isEmpty()) {
             stored.add(new StoredDeliveryState(changes));
         }
-        return new EncodedWrite(bytes, stored, () -> {
-            dropBackup();
-            append(stored);
-        });
+        return new EncodedWrite(bytes, stored, () -> append(stored));
     }
 
     /** The result has the form of any other write: its events, and then one entry with all other changes. */
@@ -147,7 +144,7 @@ final class EventStorage implements EntityStorage {
     }
 
     @Override
-    public void dropBackup() {
+    public void onWriteAccepted() {
         undoApply = null;
     }
 
@@ -155,9 +152,10 @@ final class EventStorage implements EntityStorage {
     public void backUpState(Instance instance) {
         if (type.protocol().hasMutableState()) {
             try {
-                undoApply = new StateBackup(
+                StateBackup backup = new StateBackup(
                         type.protocol(),
-                        type.protocol().encodeState(instance.behavior().state()))::restore;
+                        type.protocol().encodeState(instance.behavior().state()));
+                undoApply = behavior -> behavior.restoreState(backup.restore(behavior.state()));
             } catch (UnserializableMessage unserializable) { // Such an entity works without snapshots.
                 undoApply = behavior -> {
                     throw unserializable;

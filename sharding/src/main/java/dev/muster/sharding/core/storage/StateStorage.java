@@ -3,7 +3,6 @@ package dev.muster.sharding.core.storage;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.StateFence;
-import dev.muster.sharding.core.behavior.StateGuard;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.lifecycle.StoreResult;
@@ -28,7 +27,7 @@ import org.slf4j.Logger;
  * so the store rejects it if another writer came in between. A workflow with a large fan-out writes through a
  * {@link PatchLog} instead.
  */
-final class StateStorage implements EntityStorage, StateGuard {
+final class StateStorage implements EntityStorage {
     private static final Logger LOG = OneLineLogger.of(StateStorage.class);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
@@ -46,11 +45,8 @@ final class StateStorage implements EntityStorage, StateGuard {
 
     /** The state of the last write or of the recovery. */
     private @Nullable Object lastState;
-    /** Null if the type of the state is immutable, or if the state has been neither stored nor used. */
+    /** Null if no state is stored, or if its type is immutable. */
     private @Nullable StateBackup backup;
-
-    /** Whether {@code onActivate} may have prepared the state in place, which a rejection must not undo. */
-    private boolean isBackupStale;
 
     /** The most recent patch log, which may have ended. */
     private @Nullable PatchLog patchLog;
@@ -130,24 +126,13 @@ final class StateStorage implements EntityStorage, StateGuard {
         backUp(accepted.encoded());
     }
 
-    /** The handlers of a process are Muster's own, and change nothing in place. */
     @Override
-    public StateGuard stateGuard() {
-        return type.protocol().hasMutableState() && type.protocol().process() == null ? this : StateGuard.NONE;
-    }
-
-    @Override
-    public void beforeUse(Object state, boolean isActivating) {
-        if (!isActivating && (backup == null || isBackupStale)) {
-            StateBackup taken = StateBackup.of(type.protocol(), state, null);
-            backup = taken == null ? backup : taken;
+    public Object committedState(Instance instance) {
+        Object current = instance.behavior().state();
+        if (backup != null) {
+            return backup.restore(current);
         }
-        isBackupStale = isActivating;
-    }
-
-    @Override
-    public Object committedState(Object current) {
-        return backup == null || isBackupStale ? current : backup.restore(current);
+        return type.protocol().hasMutableState() ? instance.newInitialState() : current;
     }
 
     private @Nullable EncodedValue keepUnknownComponents(Object state, EncodedValue next) {
@@ -191,11 +176,7 @@ final class StateStorage implements EntityStorage, StateGuard {
 
     @Override
     public void restoreCommittedState(Instance instance) {
-        if (backup != null) {
-            instance.behavior().restoreState(committedState(instance.behavior().state()));
-        } else if (type.protocol().hasMutableState()) {
-            instance.behavior().restoreState(instance.newInitialState());
-        }
+        instance.behavior().restoreState(committedState(instance));
     }
 
     @Override
@@ -211,8 +192,8 @@ final class StateStorage implements EntityStorage, StateGuard {
     }
 
     private void backUp(EncodedValue committed) {
-        isBackupStale = false;
-        backup = type.protocol().hasMutableState() ? new StateBackup(type.protocol(), committed, null) : null;
+
+        backup = type.protocol().hasMutableState() ? new StateBackup(type.protocol(), committed) : null;
     }
 
     private CompletableFuture<?> write(Object state, StoredState stored) {

@@ -475,7 +475,7 @@ public final class TypeProtocol {
         return encoded;
     }
 
-    /** A skipped snapshot only costs time, but a refused save would break a program that never changes the bean. */
+    /** A skipped snapshot only costs time, but a refused save would break a program that does not rely on the structure. */
     private void onLoss(StateStructure.Loss loss) {
         if (!(isDurable && loss.mayBeHarmless())) {
             throw new UnserializableMessage("the state of " + name + " would not be read back whole: " + loss.text());

@@ -22,12 +22,14 @@ import tools.jackson.databind.node.JsonNodeFactory;
 class HiddenLossTest {
     @WireBean
     public static class Term {
+        static final Term NONE = new Term();
+
         public long cents;
     }
 
     record Terms(List<Term> all, Optional<Term> current) {}
 
-    record Lists(List<String> first, List<String> second) {}
+    record Lists(List<List<String>> first, List<String> second) {}
 
     record Prices(Map<String, Long> byName) {}
 
@@ -45,15 +47,17 @@ class HiddenLossTest {
                 .contains("current of", "reaches twice");
         assertThat(findLoss(new Terms(List.of(term), Optional.of(new Term())), false))
                 .isEmpty();
+        assertThat(findLoss(new Terms(List.of(Term.NONE), Optional.of(Term.NONE)), true))
+                .isEmpty();
     }
 
     @Test
     void a_shared_list_is_a_loss_only_if_it_may_be_changed_in_place() {
         List<String> shared = new ArrayList<>();
 
-        assertThat(findLoss(new Lists(shared, shared), true)).isPresent();
-        assertThat(findLoss(new Lists(shared, shared), false)).isEmpty();
-        assertThat(findLoss(new Lists(List.of(), List.of()), true)).isEmpty();
+        assertThat(findLoss(new Lists(List.of(shared), shared), true)).isPresent();
+        assertThat(findLoss(new Lists(List.of(shared), shared), false)).isEmpty();
+        assertThat(findLoss(new Lists(List.of(List.of()), List.of()), true)).isEmpty();
     }
 
     @Test

@@ -1,0 +1,295 @@
+package dev.muster.sharding.foundation.codec;
+
+import dev.muster.sharding.foundation.codec.ObjectLayout.Kind;
+import dev.muster.sharding.foundation.codec.ObjectLayout.Link;
+import java.lang.reflect.Array;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Date;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.ListIterator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shallow copies of the mutable objects in a state, with which to undo changes in place. Unlike a decoded copy, the
+ * restored state has the same objects as before, and so keeps its comparators, shared references and transient indexes.
+ * Not thread safe.
+ */
+@SuppressWarnings(
+        "ReferenceEquality") // Each object is copied by itself, so a reference is unchanged if it is identical.
+public final class StateMemento {
+    /** Each object precedes those that it contains. */
+    private List<Part> parts = List.of();
+
+    private @Nullable Set<Object> visited;
+    private int remainingElements;
+
+    private interface Part {
+        boolean hasChanged();
+
+        /** Throws if the object cannot be restored. */
+        void restore() throws IllegalAccessException;
+    }
+
+    private StateMemento(int maxElements) {
+        this.remainingElements = maxElements;
+    }
+
+    /** Copies a state, apart from the collections that would take the number of elements over a limit. */
+    public static StateMemento of(Object state, int maxElements) {
+        StateMemento memento = new StateMemento(maxElements);
+        memento.visit(state, null, 0);
+        memento.visited = null;
+        return memento;
+    }
+
+    public boolean hasChanged() {
+        return parts.stream().anyMatch(Part::hasChanged);
+    }
+
+    /** Undoes the changes, and returns false if one remains. An element is restored before a set hashes it. */
+    public boolean restore() {
+        boolean isComplete = true;
+        for (int index = parts.size() - 1; index >= 0; index--) {
+            Part part = parts.get(index);
+            try {
+                if (part.hasChanged()) {
+                    part.restore();
+                }
+            } catch (IllegalAccessException | UnsupportedOperationException readOnly) {
+                isComplete = false;
+            }
+        }
+        return isComplete;
+    }
+
+    @SuppressWarnings("unchecked") // A collection gets back only its own elements.
+    private void visit(@Nullable Object value, @Nullable Link via, int depth) {
+        if (value == null || depth > 2 * WireCodec.MAX_NESTING_DEPTH) { // The encoder refuses such a depth.
+            return;
+        }
+        ObjectLayout layout = ObjectLayout.of(value.getClass());
+        boolean isContainer = layout.kind() == Kind.CONTAINER;
+        boolean visitsElements = via == null || via.hasMutableElements();
+        if ((via != null && via.isTransient() && isSharedWithThreads(value))
+                || (layout.kind() != Kind.IMMUTABLE && !isFirstVisit(value))) {
+            return;
+        }
+        if (value instanceof Optional<?> optional) {
+            visit(optional.orElse(null), via, depth + 1);
+        } else if (value instanceof Collection<?> elements) {
+            if ((isContainer || visitsElements) && tryCount(elements.size())) {
+                Object[] copy = elements.toArray();
+                if (isContainer) {
+                    add(new Elements((Collection<Object>) elements, copy));
+                }
+                visitAll(copy, via, depth);
+            }
+        } else if (value instanceof Map<?, ?> map) {
+            if ((isContainer || visitsElements) && tryCount(map.size())) {
+                Entries copy = new Entries(
+                        (Map<Object, Object>) map,
+                        map.keySet().toArray(),
+                        map.values().toArray());
+                if (isContainer) {
+                    add(copy);
+                }
+                visitAll(copy.keys(), via, depth);
+                visitAll(copy.values(), via, depth);
+            }
+        } else if (value instanceof Object[] array) {
+            visit(Arrays.asList(array), via, depth);
+        } else if (isContainer) {
+            if (tryCount(Array.getLength(value))) {
+                add(Primitives.of(value));
+            }
+        } else {
+            visitObject(value, layout, depth);
+        }
+    }
+
+    @SuppressWarnings("JavaUtilDate") // Existing classes use it.
+    private void visitObject(Object value, ObjectLayout layout, int depth) {
+        if (value instanceof Date date) {
+            add(new Time(date, date.getTime()));
+        } else if (layout.kind() == Kind.OPAQUE) {
+            Converter converter = Objects.requireNonNull(Converters.find(value.getClass()));
+            add(new Opaque(value, converter, converter.toSupported(value)));
+        } else if (!layout.variables().isEmpty()) {
+            add(Fields.of(value, layout.variables()));
+        }
+        for (int index = 0; index < layout.links().size(); index++) {
+            Link link = layout.links().get(index);
+            visit(FieldComparison.read(link.field(), value), link, depth + 1);
+        }
+    }
+
+    private void visitAll(Object[] elements, @Nullable Link via, int depth) {
+        if (via == null || via.hasMutableElements()) {
+            for (Object element : elements) {
+                visit(element, via, depth + 1);
+            }
+        }
+    }
+
+    /** A transient field may refer to a cache of the whole application. */
+    private static boolean isSharedWithThreads(Object value) {
+        String name = value.getClass().getName();
+        return (value instanceof Collection || value instanceof Map)
+                ? !value.getClass().getPackageName().equals("java.util") || name.contains("Synchronized")
+                : name.startsWith("java.util.concurrent.");
+    }
+
+    private boolean tryCount(int elements) {
+        boolean fits = elements <= remainingElements;
+        remainingElements -= fits ? elements : 0;
+        return fits;
+    }
+
+    private boolean isFirstVisit(Object value) {
+        if (visited == null) {
+            visited = Collections.newSetFromMap(new IdentityHashMap<>(4));
+        }
+        return visited.add(value);
+    }
+
+    private void add(Part part) {
+        parts = parts.isEmpty() ? new ArrayList<>(2) : parts;
+        parts.add(part);
+    }
+
+    private static boolean differs(Collection<?> current, Object[] copy) {
+        if (current.size() != copy.length) {
+            return true;
+        }
+        int index = 0;
+        for (Object element : current) {
+            if (element != copy[index++]) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
+    private record Fields(
+            Object owner, List<Field> fields, @Nullable Object[] values) implements Part {
+        static Fields of(Object owner, List<Field> fields) {
+            @Nullable Object[] values = new Object[fields.size()];
+            for (int index = 0; index < values.length; index++) {
+                values[index] = FieldComparison.read(fields.get(index), owner);
+            }
+            return new Fields(owner, fields, values);
+        }
+
+        @Override
+        public boolean hasChanged() {
+            for (int index = 0; index < values.length; index++) {
+                Field field = fields.get(index);
+                Object current = FieldComparison.read(field, owner);
+                if (field.getType().isPrimitive()
+                        ? !Objects.equals(current, values[index])
+                        : current != values[index]) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        @Override
+        public void restore() throws IllegalAccessException {
+            for (int index = 0; index < values.length; index++) {
+                fields.get(index).set(owner, values[index]);
+            }
+        }
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
+    private record Elements(Collection<Object> collection, Object[] copy) implements Part {
+        @Override
+        public boolean hasChanged() {
+            // A changed element may have been added again under another hash code.
+            return differs(collection, copy)
+                    || (collection instanceof Set && !collection.containsAll(Arrays.asList(copy)));
+        }
+
+        @Override
+        public void restore() {
+            if (collection instanceof List<Object> list && list.size() == copy.length) { // Its size may be fixed.
+                ListIterator<Object> elements = Arrays.asList(copy).listIterator();
+                list.replaceAll(changed -> elements.next());
+            } else {
+                collection.clear();
+                collection.addAll(Arrays.asList(copy));
+            }
+        }
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
+    private record Entries(Map<Object, Object> map, Object[] keys, Object[] values) implements Part {
+        @Override
+        public boolean hasChanged() {
+            return differs(map.keySet(), keys) || differs(map.values(), values);
+        }
+
+        @Override
+        public void restore() {
+            map.clear();
+            for (int index = 0; index < keys.length; index++) {
+                map.put(keys[index], values[index]);
+            }
+        }
+    }
+
+    private record Primitives(Object array, Object copy) implements Part {
+        static Primitives of(Object array) {
+            int length = Array.getLength(array);
+            Object copy = Array.newInstance(array.getClass().getComponentType(), length);
+            System.arraycopy(array, 0, copy, 0, length);
+            return new Primitives(array, copy);
+        }
+
+        @Override
+        public boolean hasChanged() {
+            return !Objects.deepEquals(array, copy);
+        }
+
+        @Override
+        public void restore() {
+            System.arraycopy(copy, 0, array, 0, Array.getLength(copy));
+        }
+    }
+
+    @SuppressWarnings("JavaUtilDate") // Existing classes use it.
+    private record Time(Date date, long millis) implements Part {
+        @Override
+        public boolean hasChanged() {
+            return date.getTime() != millis;
+        }
+
+        @Override
+        public void restore() {
+            date.setTime(millis);
+        }
+    }
+
+    private record Opaque(Object value, Converter converter, Object supported) implements Part {
+        @Override
+        public boolean hasChanged() {
+            return !BeanValues.hasSameContent(supported, converter.toSupported(value));
+        }
+
+        @Override
+        public void restore() {
+            throw new UnsupportedOperationException("the fields of " + value.getClass() + " are not accessible");
+        }
+    }
+}
