@@ -61,6 +61,18 @@ public final class MessageEndpoints {
                         .toList();
     }
 
+    /** Discards a listed message, and returns whether a member has confirmed it. */
+    public static boolean tryDiscard(ActorSystem<?> system, OverdueMessages.Row message) {
+        ObjectNode query = AdminJson.newObject()
+                .put("ask", DISCARD_QUERY)
+                .put("type", message.type())
+                .put("id", message.id())
+                .put("key", message.key());
+        return new MemberQueryClient(system)
+                .queryAll(query).rows().stream()
+                        .anyMatch(row -> row.path("done").asBoolean());
+    }
+
     RepairResponse retry(WebRequest request) {
         return repair(request, AdminJson.newObject().put("ask", RETRY_QUERY));
     }

@@ -80,8 +80,8 @@ interface ConsumerHost {
             EventOffset stored,
             boolean includesErasures);
 
-    /** Blocks until entities have handled the messages of a paused consumer. A simulation cannot reset a consumer. */
-    default void awaitMessagesDelivered(String consumerKey) {
+    /** Blocks at the {@link DeliveryBarrier} of a paused consumer. A simulation cannot reset a consumer. */
+    default void awaitMessagesDelivered(String consumerKey, boolean handlesErasures, Runnable rewind) {
         throw new UnsupportedOperationException();
     }
 

@@ -68,16 +68,19 @@ public final class EventConsumer {
     /**
      * Pauses the consumer and rewinds its offsets to the start, so that it handles every stored event again after
      * {@link #resume}. The consumer's output is not cleared, so delete it before you resume. Entities receive the
-     * consumer's messages again and treat them as new.
+     * consumer's messages again and treat them as new. Messages that {@code checkRequests} is refusing are discarded,
+     * because the replay replaces them.
      *
      * @return a stage that completes when no event is in progress and every message of the previous run has been
      *     handled. It fails like {@link #pause}, or with {@link IllegalStateException} if a receiver handles none of
-     *     its messages for 30 seconds. After a failure, call this method again before you delete any output
+     *     its messages for 30 seconds. After a failure, call this method again before you resume or delete output
      */
     public CompletionStage<Void> reset() {
-        return pause().thenCompose(paused -> awaitMessagesDelivered())
-                .thenCompose(delivered -> consumer.target().endRun(consumer.key()))
-                .thenCompose(forgotten -> resetAllShares());
+        return pause().thenCompose(paused -> awaitMessagesDelivered()).thenCompose(delivered -> rewind());
+    }
+
+    private CompletionStage<Void> rewind() {
+        return consumer.target().endRun(consumer.key()).thenCompose(forgotten -> resetAllShares());
     }
 
     private CompletionStage<Void> awaitMessagesDelivered() {
@@ -86,7 +89,12 @@ public final class EventConsumer {
         }
 
         return CompletableFuture.runAsync(
-                () -> consumer.host().awaitMessagesDelivered(consumer.key()), consumer.executor());
+                () -> consumer.host()
+                        .awaitMessagesDelivered(
+                                consumer.key(),
+                                consumer.handlesErasures(),
+                                () -> rewind().toCompletableFuture().join()),
+                consumer.executor());
     }
 
     /**

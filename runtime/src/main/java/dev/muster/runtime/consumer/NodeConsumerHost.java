@@ -67,8 +67,8 @@ final class NodeConsumerHost implements ConsumerHost {
     }
 
     @Override
-    public void awaitMessagesDelivered(String consumerKey) {
-        new DeliveryBarrier(node, consumerKey, DeliveryBarrier.MAX_STALL).awaitAllDelivered();
+    public void awaitMessagesDelivered(String consumerKey, boolean handlesErasures, Runnable rewind) {
+        new DeliveryBarrier(node, consumerKey, DeliveryBarrier.MAX_STALL, handlesErasures, rewind).awaitAllDelivered();
     }
 
     @Override

@@ -143,7 +143,11 @@ class ConsumerIsolationTest {
             CompletionStage<Void> reset = node.consumer("doors").reset();
             assertThatIllegalStateException()
                     .isThrownBy(() -> new DeliveryBarrier(
-                                    NodeAccess.components(node).services(), "doors|Order", Duration.ofMillis(300))
+                                    NodeAccess.components(node).services(),
+                                    "doors|Order",
+                                    Duration.ofMillis(300),
+                                    false,
+                                    () -> {})
                             .awaitAllDelivered())
                     .withMessageContainingAll("was not reset", "Door [order-");
             assertThat(reset).isNotDone();
