@@ -12,8 +12,10 @@ import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -23,6 +25,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -118,13 +122,6 @@ final class BeanClass implements RecordLikeClass {
         return properties.get(index).isInternal();
     }
 
-    static boolean isInternalField(Class<?> type, String name) {
-        return isBean(type)
-                && of(type).properties.stream()
-                        .anyMatch(property -> property.isInternal()
-                                && property.component().name().equals(name));
-    }
-
     @Override
     public List<Component> components() {
         return components;
@@ -202,10 +199,15 @@ final class BeanClass implements RecordLikeClass {
     /**
      * Recreates an encoded bean, whatever its setters do with the values.
      *
+     * @param isComplete false if the writer relied on the setters, whose results for the properties are then kept
      * @param restored the beans of this decoding so far, each with the step that assigns its stored values again
      */
     Object restore(
-            @Nullable Object[] values, BitSet omitted, boolean[] isStored, IdentityHashMap<Object, Assignment> restored)
+            @Nullable Object[] values,
+            BitSet omitted,
+            boolean[] isStored,
+            boolean isComplete,
+            IdentityHashMap<Object, Assignment> restored)
             throws ReflectiveOperationException {
         Map<Integer, ReflectiveOperationException> refusals = new HashMap<>();
         Object target = instantiate(values);
@@ -216,17 +218,29 @@ final class BeanClass implements RecordLikeClass {
                     target = set(target, index, values[index]);
                 }
             } catch (InvocationTargetException refusal) {
+                if (!isComplete && !isInternal(index)) {
+                    throw refusal;
+                }
                 refusals.put(index, refusal);
             }
         }
         Object bean = buildMethod == null ? target : buildMethod.invoke(target);
+        for (int index = 0; index < values.length; index++) {
+            if (isInternal(index) && (values[index] instanceof Collection || values[index] instanceof Map)) {
+                restoreContainer(bean, index, values[index]);
+            }
+        }
         List<Object> children = new ArrayList<>();
         BeanValues.forEachBean(values, children::add);
         Assignment assignment = () -> {
             for (Object child : children) { // A setter may have stamped the beans that it was given.
                 restored.getOrDefault(child, () -> {}).run();
             }
-            assignAll(bean, values, isStored);
+            if (isComplete) {
+                assignAll(bean, values, isStored);
+            } else {
+                assignInternalFields(bean, values, isStored);
+            }
         };
         assignment.run();
         for (Map.Entry<Integer, ReflectiveOperationException> refused : refusals.entrySet()) {
@@ -241,6 +255,44 @@ final class BeanClass implements RecordLikeClass {
     @FunctionalInterface
     interface Assignment {
         void run() throws ReflectiveOperationException;
+    }
+
+    /** Keeps what depends on a container: an index that its setter builds, its order, and views of it. */
+    @SuppressWarnings("ReferenceEquality") // A container that all instances share must not be changed.
+    private void restoreContainer(Object bean, int index, @Nullable Object value) throws ReflectiveOperationException {
+        if (buildMethod != null || holds(bean, index, value)) {
+            return;
+        }
+        try {
+            set(bean, index, value);
+        } catch (InvocationTargetException ignored) {
+            // The stored value is assigned instead.
+        }
+        Component field = components.get(index);
+        Object container = field.readValue(bean);
+        if (container != null
+                && creator.getParameterCount() == 0
+                && (Modifier.isFinal(field.reader().getModifiers())
+                        || container instanceof SortedMap
+                        || container instanceof SortedSet)
+                && !holds(bean, index, value)
+                && container != field.readValue(instantiate(new Object[0]))) {
+            BeanValues.refill(container, value);
+        }
+    }
+
+    /** Assigns the values of properties that have since been hidden, and leaves the others as they are. */
+    private void assignInternalFields(Object bean, @Nullable Object[] values, boolean[] isStored)
+            throws ReflectiveOperationException {
+        if (IntStream.range(0, values.length).anyMatch(index -> isStored[index] && isInternal(index))) {
+            @Nullable Object[] current = values.clone();
+            for (int index = 0; index < values.length; index++) {
+                if (isStored[index] && !isInternal(index)) {
+                    current[index] = components.get(index).readValue(bean);
+                }
+            }
+            assignAll(bean, current, isStored);
+        }
     }
 
     private void assignAll(Object bean, @Nullable Object[] values, boolean[] isStored)

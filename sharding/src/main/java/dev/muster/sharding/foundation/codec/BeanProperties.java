@@ -152,10 +152,16 @@ final class BeanProperties {
             Component component =
                     toComponent(type, isTaken ? field.getDeclaringClass().getSimpleName() + "_" + name : name, field);
             SettableBeanProperty setter = isTaken ? null : settable.get(name);
+            if (setter == null
+                    && settable.get(field.getName()) instanceof CreatorProperty parameter
+                    && properties.stream()
+                            .noneMatch(other -> other.component().name().equals(field.getName()))) {
+                setter = parameter; // Lombok names the parameter isActive, and the getter's property active.
+            }
             Mutator mutator =
                     setter != null && wrap(setter.getType().getRawClass()).isAssignableFrom(wrap(field.getType()))
                             ? toMutator(setter, false)
-                            : null;
+                            : isTaken ? null : findHiddenSetter(builder == null ? type : builder, field);
             properties.add(new Property(component, field, mutator, true));
         }
         properties.sort(Comparator.comparing(property -> property.component().name()));
@@ -191,6 +197,20 @@ final class BeanProperties {
     @Nullable
     Method buildMethod() {
         return buildMethod;
+    }
+
+    /** Jackson drops the setter of an ignored field, but a builder may require the value. */
+    private static @Nullable Mutator findHiddenSetter(Class<?> target, Field field) {
+        List<String> prefixes =
+                field.getDeclaringClass().isAssignableFrom(target) ? List.of("set") : List.of("", "set", "with");
+        return Arrays.stream(target.getMethods())
+                .filter(method -> !Modifier.isStatic(method.getModifiers())
+                        && List.of(method.getParameterTypes()).equals(List.of(field.getType()))
+                        && prefixes.stream()
+                                .anyMatch(prefix -> method.getName().equalsIgnoreCase(prefix + field.getName())))
+                .min(Comparator.comparing(Method::getName))
+                .map(method -> new Mutator(makeAccessible(method), -1, false))
+                .orElse(null);
     }
 
     private static Component toComponent(Class<?> type, String name, Member reader) {

@@ -81,6 +81,22 @@ final class BeanValues {
         return value instanceof TreeMap<?, ?> map ? map.clone() : value;
     }
 
+    /** Replaces the contents of a collection or a map, unless it rejects that. */
+    @SuppressWarnings("unchecked") // Both are values of the same field.
+    static void refill(Object container, @Nullable Object contents) {
+        try {
+            if (container instanceof Collection<?> target && contents instanceof Collection<?> elements) {
+                target.clear();
+                ((Collection<Object>) target).addAll(elements);
+            } else if (container instanceof Map<?, ?> target && contents instanceof Map<?, ?> entries) {
+                target.clear();
+                ((Map<Object, Object>) target).putAll(entries);
+            }
+        } catch (RuntimeException ignored) {
+            // The caller replaces a container that still differs.
+        }
+    }
+
     /** Visits a bean, or the beans in a container, but not the beans inside those. */
     static void forEachBean(@Nullable Object value, Consumer<Object> visitor) {
         if (value instanceof Object[] array) {
@@ -88,6 +104,7 @@ final class BeanValues {
         } else if (value instanceof Collection<?> elements) {
             elements.forEach(element -> forEachBean(element, visitor));
         } else if (value instanceof Map<?, ?> map) {
+            forEachBean(map.keySet(), visitor);
             forEachBean(map.values(), visitor);
         } else if (value instanceof Optional<?> optional) {
             forEachBean(optional.orElse(null), visitor);

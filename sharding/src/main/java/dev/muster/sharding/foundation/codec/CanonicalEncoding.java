@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Component.Presence;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import java.io.ByteArrayOutputStream;
@@ -36,16 +37,33 @@ import org.jspecify.annotations.Nullable;
 public final class CanonicalEncoding {
     private static final String TYPE_PROPERTY = "@type";
 
-    private CanonicalEncoding() {}
+    /** Whether beans keep {@link InitialNotes#COMPLETE}, which only values that their setters would change do. */
+    private final boolean keepsHeaders;
+
+    private CanonicalEncoding(boolean keepsHeaders) {
+        this.keepsHeaders = keepsHeaders;
+    }
 
     /**
      * Encodes a value of the codec's type.
      *
-     * @throws dev.muster.sharding.UnserializableMessage if the codec cannot encode it
+     * @throws UnserializableMessage if the codec cannot encode it
      */
     public static Cbor encode(TypeCodec codec, Object value) {
-        return new Cbor(
-                toBytes(normalize(value, WireCodec.readTree(codec.encode(value).bytes()))));
+        JsonNode tree = WireCodec.readTree(codec.encode(value).bytes());
+        Cbor plain = new Cbor(toBytes(new CanonicalEncoding(false).normalize(value, tree)));
+        return !codec.hasBeans() || isReadBack(codec, value, plain)
+                ? plain
+                : new Cbor(toBytes(new CanonicalEncoding(true).normalize(value, tree)));
+    }
+
+    private static boolean isReadBack(TypeCodec codec, Object value, Cbor encoded) {
+        try {
+            return ReadBackComparison.findDifference(value, codec.decode(encoded), true, true)
+                    .isEmpty();
+        } catch (UnserializableMessage refusedBySetter) {
+            return false;
+        }
     }
 
     private static byte[] toBytes(JsonNode node) {
@@ -82,7 +100,7 @@ public final class CanonicalEncoding {
     }
 
     /** Walks a value and its ordinary encoding side by side. */
-    private static JsonNode normalize(@Nullable Object value, JsonNode encoded) {
+    private JsonNode normalize(@Nullable Object value, JsonNode encoded) {
         Converter converter = value == null ? null : Converters.findForValue(value);
         if (value != null && converter != null) {
             Object supported = converter.toCanonical(value);
@@ -110,7 +128,7 @@ public final class CanonicalEncoding {
         return Component.isRecordLike(value.getClass()) ? normalizeRecord(value, encoded) : encoded;
     }
 
-    private static ArrayNode normalizeElements(Collection<?> elements, boolean isUnordered, JsonNode encoded) {
+    private ArrayNode normalizeElements(Collection<?> elements, boolean isUnordered, JsonNode encoded) {
         List<JsonNode> nodes = new ArrayList<>();
         for (Object element : elements) {
             nodes.add(normalize(element, encoded.get(nodes.size())));
@@ -127,7 +145,7 @@ public final class CanonicalEncoding {
                         .toList());
     }
 
-    private static ObjectNode normalizeRecord(Object record, JsonNode encoded) {
+    private ObjectNode normalizeRecord(Object record, JsonNode encoded) {
         List<Component> components = Component.listOf(record.getClass());
         SortedMap<String, JsonNode> retained = new TreeMap<>();
         for (int index = 0; index < components.size(); index++) {
@@ -146,6 +164,9 @@ public final class CanonicalEncoding {
         ObjectNode result = WireCodec.MAPPER.createObjectNode();
         if (encoded.has(TYPE_PROPERTY)) {
             result.set(TYPE_PROPERTY, encoded.get(TYPE_PROPERTY));
+        }
+        if (keepsHeaders && encoded.has(InitialNotes.COMPLETE)) {
+            result.putNull(InitialNotes.COMPLETE);
         }
         return result.setAll(retained);
     }

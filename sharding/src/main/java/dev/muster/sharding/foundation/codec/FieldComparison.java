@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,13 @@ final class FieldComparison {
         FieldComparison comparison = new FieldComparison();
         comparison.path.addAll(owners);
         return comparison.compare(first, second);
+    }
+
+    /** Returns a comparison in which each key of {@code pairs} counts as the same as its value. */
+    static BiPredicate<@Nullable Object, @Nullable Object> assumingSame(IdentityHashMap<Object, Object> pairs) {
+        FieldComparison comparison = new FieldComparison();
+        comparison.matched.putAll(pairs);
+        return comparison::compare;
     }
 
     /** Returns whether instances can be compared at all. For an interface, that depends on the instance. */

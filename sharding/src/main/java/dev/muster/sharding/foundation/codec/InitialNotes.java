@@ -1,16 +1,23 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.BeanSerializerBuilder;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.FieldPlacements.Placement;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.temporal.TemporalAccessor;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Date;
 import java.util.List;
@@ -26,30 +33,21 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * "@language=": null, "language": "en"    the next component has its initial value
  * "@total=GCo": null                      an internal field, with its CBOR in Base64
+ * "@index=": null                         an internal field that is left to the setters
+ * "@=": null                              the writer has accounted for every field of this bean
  * </pre>
  *
- * <p>The second form is used if constructors and setters reproduce all internal fields of a value. Versions that do not
- * store internal fields accept exactly those values. Given an ordinary component, they would refuse the request, or keep
+ * <p>A field that constructors and setters reproduce is never a component; see {@link FieldPlacements}. Releases
+ * without the field accept such values. Given an ordinary component, they would refuse the request, or keep
  * a derived field while they change its source.
  */
 public final class InitialNotes {
+    /** The first key of a bean whose stored values win over its setters. */
+    static final String COMPLETE = "@=";
+
     private InitialNotes() {}
 
-    /** An attribute of a writer, for one value. */
-    static final class Pass {
-        private final boolean embedsFields;
-        private boolean hasInternalValue;
-
-        Pass(boolean embedsFields) {
-            this.embedsFields = embedsFields;
-        }
-
-        boolean hasInternalValue() {
-            return hasInternalValue;
-        }
-    }
-
-    /** A parsed note. Its {@code content} is empty if the component follows. */
+    /** A parsed note. Its {@code content} is empty if the component follows or is omitted. */
     record Note(String name, String content) {
         byte[] bytes() {
             return Base64.getDecoder().decode(content);
@@ -62,38 +60,81 @@ public final class InitialNotes {
         return end < 0 ? null : new Note(key.substring(1, end), key.substring(end + 1));
     }
 
-    /** Writes the note of a component if it needs one, and returns whether the note contains the value. */
+    /** Makes {@link #COMPLETE} the first key of each bean. */
+    static final class HeaderModifier extends BeanSerializerModifier {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public BeanSerializerBuilder updateBuilder(
+                SerializationConfig config, BeanDescription bean, BeanSerializerBuilder builder) {
+            if (BeanClass.isBean(bean.getBeanClass()) && builder.hasProperties()) {
+                List<BeanPropertyWriter> writers = new ArrayList<>(builder.getProperties());
+                writers.add(0, new HeaderWriter(writers.get(0)));
+                builder.setFilteredProperties(null);
+                builder.setProperties(writers);
+            }
+            return builder;
+        }
+    }
+
+    private static final class HeaderWriter extends BeanPropertyWriter {
+        private static final long serialVersionUID = 1L;
+
+        HeaderWriter(BeanPropertyWriter template) {
+            super(template);
+        }
+
+        @Override
+        public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws IOException {
+            if (provider.getAttribute(FieldPlacements.class) instanceof FieldPlacements fields) {
+                fields.addOriginal(owner);
+                out.writeNullField(COMPLETE);
+            }
+        }
+    }
+
+    /** Writes the note of a component if it needs one, and returns whether the note replaces the component. */
     static boolean write(
             BeanPropertyWriter property, int index, Object owner, JsonGenerator out, SerializerProvider provider)
             throws Exception {
-        if (!(provider.getAttribute(Pass.class) instanceof Pass pass) || !BeanClass.isBean(owner.getClass())) {
-            return false;
-        }
-        Object value = property.get(owner);
-        if (value == null) {
+        if (!(provider.getAttribute(FieldPlacements.class) instanceof FieldPlacements fields)
+                || !BeanClass.isBean(owner.getClass())) {
             return false;
         }
         BeanClass bean = BeanClass.of(owner.getClass());
-        pass.hasInternalValue |= bean.isInternal(index);
-        if (pass.embedsFields && bean.isInternal(index)) {
-            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            try (JsonGenerator embedded = WireCodec.createGenerator(bytes)) {
-                property.serializeAsElement(owner, embedded, provider);
-            }
-            String key = ReadabilityChecker.initialNoteOf(property.getName())
-                    + Base64.getEncoder().withoutPadding().encodeToString(bytes.toByteArray());
-            if (key.getBytes(StandardCharsets.UTF_8).length < WireCodec.MAX_KEY_CHARS) {
-                out.writeNullField(key);
-                return true;
-            }
+        Placement placement =
+                bean.isInternal(index) ? fields.placementOf(bean.components().get(index)) : Placement.COMPONENT;
+        if (placement != Placement.COMPONENT) {
+            String empty = ReadabilityChecker.initialNoteOf(property.getName());
+            String key = placement == Placement.NOTE ? empty + encodeContent(property, owner, provider, fields) : empty;
+            out.writeNullField(key.getBytes(StandardCharsets.UTF_8).length < WireCodec.MAX_KEY_CHARS ? key : empty);
+            return true;
         }
+        Object value = property.get(owner);
         // Today's date is not the initial value of tomorrow, and a primitive zero is ignored without a note.
-        if (!(value instanceof TemporalAccessor || value instanceof Date)
+        if (value != null
+                && !(value instanceof TemporalAccessor || value instanceof Date)
                 && !value.equals(KotlinClass.defaultValueOf(property.getType().getRawClass()))
                 && bean.hasInitialContent(owner, index)) {
             out.writeNullField(ReadabilityChecker.initialNoteOf(property.getName()));
         }
         return false;
+    }
+
+    /** Returns an empty text for a value that cannot be encoded, which is then left to the setters. */
+    private static String encodeContent(
+            BeanPropertyWriter property, Object owner, SerializerProvider provider, FieldPlacements fields)
+            throws Exception {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        fields.setInNote(true);
+        try (JsonGenerator embedded = WireCodec.createGenerator(bytes)) {
+            property.serializeAsElement(owner, embedded, provider);
+        } catch (IOException | UnserializableMessage unsupported) {
+            return "";
+        } finally {
+            fields.setInNote(false);
+        }
+        return Base64.getEncoder().withoutPadding().encodeToString(bytes.toByteArray());
     }
 
     /** Parses an encoded value into a tree that has ordinary components instead of notes. */

@@ -30,6 +30,9 @@ final class ReadBackComparison {
 
     private boolean isField;
 
+    /** The pairs that are the same, which an internal field may reach again. Null without beans. */
+    private @Nullable IdentityHashMap<Object, Object> matched;
+
     /** The records and beans that contain the value that is being compared; null for a type without beans. */
     private final @Nullable Set<Object> owners;
 
@@ -88,7 +91,8 @@ final class ReadBackComparison {
         } else if (before.getClass() == after.getClass() && Component.isRecordLike(before.getClass())) {
             return owners == null ? hasSameComponents(before, after) : hasSameState(before, after, owners);
         }
-        return isSameScalar(before, after);
+        // A field that is left to the setters may hold an object that cannot be encoded.
+        return isSameScalar(before, after) || (owners != null && FieldComparison.isSame(before, after, owners));
     }
 
     /** After an unchecked cast, a value may be of another class than the declared one, as an Integer for a Long is. */
@@ -97,7 +101,13 @@ final class ReadBackComparison {
                 || (before.getClass() != after.getClass() && before.toString().equals(after.toString()));
     }
 
+    @SuppressWarnings("ReferenceEquality") // It looks for the same pair of objects.
     private boolean hasSameState(Object before, Object after, Set<Object> path) {
+        IdentityHashMap<Object, Object> pairs = matched == null ? new IdentityHashMap<>() : matched;
+        matched = pairs;
+        if (path.contains(before) || pairs.get(before) == after) {
+            return true;
+        }
         path.add(before);
         boolean isSame = hasSameComponents(before, after);
         Class<?> type = before.getClass();
@@ -110,6 +120,9 @@ final class ReadBackComparison {
             isSame = !isField;
         }
         path.remove(before);
+        if (isSame) {
+            pairs.put(before, after);
+        }
         return isSame;
     }
 
@@ -146,7 +159,10 @@ final class ReadBackComparison {
 
     private boolean hasSameEntries(Map<?, ?> before, Map<?, ?> after) {
         if (hasSameSequence(before.keySet(), after.keySet())) {
-            return hasSameSequence(before.values(), after.values());
+            boolean isSame = hasSameSequence(before.values(), after.values());
+            if (isSame || owners == null) { // Beans without equals can be distinct keys with the same content.
+                return isSame;
+            }
         }
         Map<?, ?> byKey = new HashMap<>(after); // A sorted map would throw for a key of another class.
         return before.keySet().stream().allMatch(byKey::containsKey)

@@ -47,8 +47,8 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
     enum Mode {
         /** The value comes from an outside caller, so the setters validate and change it. */
         INPUT,
-        /** Internal fields are left to the constructor and the setters. */
-        WITHOUT_INTERNAL_FIELDS,
+        /** The value was sent as JSON, so it has passed through the setters although it has no notes. */
+        OUTPUT,
         /** An unknown component is reported even if it has its initial value, because it may have been renamed. */
         EXACT
     }
@@ -116,12 +116,23 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                 constructor == null && BeanClass.isBean(type.getRawClass()) ? BeanClass.of(type.getRawClass()) : null;
         Object mode = context.getAttribute(Mode.class);
         String initialName = null;
+        boolean isComplete = mode == Mode.OUTPUT;
+        FieldPlacements trial = bean == null ? null : (FieldPlacements) context.getAttribute(FieldPlacements.class);
+        int position = -1;
+        boolean[] isAccountedFor = bean == null ? isStored : new boolean[arguments.length];
         for (; token == JsonToken.FIELD_NAME; token = in.nextToken()) {
             String key = in.currentName();
             InitialNotes.Note note = in.nextToken() == JsonToken.VALUE_NULL ? InitialNotes.parse(key) : null;
             String name = note == null ? key : note.name();
             if (note != null) {
                 initialName = name;
+                Integer noted = indexByName.get(name);
+                if (key.equals(InitialNotes.COMPLETE)) {
+                    isComplete = true;
+                    position = trial == null ? -1 : trial.reserveCopy();
+                } else if (bean != null && noted != null) {
+                    isAccountedFor[noted] = true;
+                }
                 if (note.content().isEmpty()) {
                     continue;
                 }
@@ -131,8 +142,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                 Integer index = indexByName.get(name);
                 if (index == null && (mode == Mode.EXACT || !name.equals(initialName))) {
                     skipUnknown(name, value, context);
-                } else if (index == null
-                        || (mode == Mode.WITHOUT_INTERNAL_FIELDS && bean != null && bean.isInternal(index))) {
+                } else if (index == null) {
                     value.skipChildren();
                 } else {
                     isStored[index] = true;
@@ -141,10 +151,18 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                 }
             }
         }
-        BitSet defaulted = fillIn(arguments, isStored, in, context);
+        for (int index = 0; bean != null && !isComplete && index < arguments.length; index++) {
+            // The writer did not store internal fields, so a missing one is not evidence of a changed class.
+            isAccountedFor[index] |= bean.isInternal(index) && bean.hasDefault(index);
+        }
+        BitSet defaulted = fillIn(arguments, isStored, isAccountedFor, in, context);
         try {
             if (bean != null && mode != Mode.INPUT) {
-                return bean.restore(arguments, defaulted, isStored, restoredBeans(context));
+                Object restored = bean.restore(arguments, defaulted, isStored, isComplete, restoredBeans(context));
+                if (trial != null && position >= 0) {
+                    trial.setCopy(position, restored);
+                }
+                return restored;
             }
             return constructor == null
                     ? RecordLikeClass.of(type.getRawClass()).create(arguments, defaulted)
@@ -214,7 +232,11 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
 
     /** Sets the arguments that are null or missing, and returns those that take their default instead. */
     private BitSet fillIn(
-            @Nullable Object[] arguments, boolean[] isStored, JsonParser in, DeserializationContext context)
+            @Nullable Object[] arguments,
+            boolean[] isStored,
+            boolean[] isAccountedFor,
+            JsonParser in,
+            DeserializationContext context)
             throws IOException {
         BitSet defaulted = new BitSet(0);
         for (int index = 0; index < arguments.length; index++) {
@@ -241,7 +263,8 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             } else {
                 arguments[index] = slots.get(index).deserializer().getNullValue(context);
             }
-            Decoded report = !isStored[index] || declared.isPrimitive() ? Decoded.of(context) : null;
+            Decoded report =
+                    (isStored[index] ? declared.isPrimitive() : !isAccountedFor[index]) ? Decoded.of(context) : null;
             if (report != null && !isStored[index]) {
                 report.addAbsent(slots.get(index).absence());
             } else if (report != null && !defaulted.get(index)) {

@@ -164,9 +164,7 @@ public final class SnapshotSchema {
     ComponentMatch matchOf(EncodedValue snapshot) {
         try {
             Decoded decoded = states.read(snapshot);
-            // Earlier versions of Muster did not store the internal fields of a bean.
-            if (!decoded.absent().stream()
-                    .allMatch(absent -> BeanClass.isInternalField(absent.owner(), absent.name()))) {
+            if (!decoded.absent().isEmpty()) {
                 return ComponentMatch.MISSING;
             }
             return decoded.ignored().isEmpty() ? ComponentMatch.EXACT : ComponentMatch.EXTRA;

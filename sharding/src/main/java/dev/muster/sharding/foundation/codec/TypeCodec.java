@@ -14,7 +14,6 @@ import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import dev.muster.membership.log.MutedThreads;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.InitialNotes.Pass;
 import dev.muster.sharding.foundation.codec.ReadBackComparison.Difference;
 import dev.muster.sharding.foundation.codec.RecordDeserializer.Mode;
 import dev.muster.sharding.foundation.schema.ValueShape;
@@ -157,7 +156,7 @@ public final class TypeCodec {
         return requireReadBackWhole(value, encodeReadable(value)); // Decoding applies the limits of the parser.
     }
 
-    private boolean hasBeans() {
+    boolean hasBeans() {
         Boolean cached = hasBeans;
         if (cached == null) {
             cached = SchemaDescriber.containsBean(type, new HashSet<>());
@@ -219,7 +218,7 @@ public final class TypeCodec {
     private Cbor encode(ObjectWriter objectWriter, @Nullable Object value, int maxUnverifiedBytes) {
         try {
             byte[] bytes = hasBeans()
-                    ? writeWithNotes(objectWriter, value)
+                    ? FieldPlacements.encode(objectWriter, reader(), GenericRoot.wrap(type, value))
                     : objectWriter.writeValueAsBytes(GenericRoot.wrap(type, value));
             if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
                 throw MessageLimit.exceeded(description + " cannot be encoded: it has " + bytes.length
@@ -234,7 +233,7 @@ public final class TypeCodec {
             String reason = String.valueOf(messageOf(failure));
             String hint = hasBeans() && reason.contains("nesting depth")
                     ? ". If a bean refers back to its parent, as with @JsonBackReference, add @JsonIgnore to that"
-                            + " field, and assign it in the parent's setter"
+                            + " field, and assign it in the setter of a property of the parent that Jackson does not ignore"
                     : "";
             throw new UnserializableMessage(description + " cannot be encoded: " + reason + hint, failure);
         }
@@ -255,24 +254,9 @@ public final class TypeCodec {
         return decode(hasBeans() ? reader().withAttribute(Mode.class, Mode.INPUT) : reader(), encoded);
     }
 
-    private byte[] writeWithNotes(ObjectWriter objectWriter, @Nullable Object value) throws IOException {
-        Object root = GenericRoot.wrap(type, value);
-        Pass first = new Pass(false);
-        byte[] bytes = objectWriter.withAttribute(Pass.class, first).writeValueAsBytes(root);
-        return first.hasInternalValue() && reproducesInternalFields(value, bytes)
-                ? objectWriter.withAttribute(Pass.class, new Pass(true)).writeValueAsBytes(root)
-                : bytes;
-    }
-
-    private boolean reproducesInternalFields(@Nullable Object value, byte[] bytes) {
-        try {
-            return BeanValues.hasSameContent(
-                    value,
-                    reader().withAttribute(Mode.class, Mode.WITHOUT_INTERNAL_FIELDS)
-                            .readValue(bytes));
-        } catch (IOException | RuntimeException needsFields) {
-            return false;
-        }
+    /** Is like {@link #decode} for what was sent to an outside caller, which the setters of a bean must not change. */
+    public @Nullable Object decodeOutput(Cbor encoded) {
+        return decode(hasBeans() ? reader().withAttribute(Mode.class, Mode.OUTPUT) : reader(), encoded);
     }
 
     /** Returns whether a value equals the one that the bytes encode, whatever the order of its sets and maps. */

@@ -35,8 +35,10 @@ import com.fasterxml.jackson.databind.introspect.AnnotatedField;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMethod;
 import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
+import com.fasterxml.jackson.databind.introspect.AnnotationMap;
 import com.fasterxml.jackson.databind.introspect.DefaultAccessorNamingStrategy;
 import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
+import com.fasterxml.jackson.databind.introspect.TypeResolutionContext;
 import com.fasterxml.jackson.databind.introspect.VisibilityChecker;
 import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
@@ -56,6 +58,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.reflect.Field;
 import java.lang.reflect.Member;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -191,6 +194,7 @@ public final class WireCodec {
 
         @Override
         public void setupModule(SetupContext context) {
+            context.addBeanSerializerModifier(new InitialNotes.HeaderModifier());
             context.addDeserializers(new Deserializers.Base() {
                 @Override
                 public @Nullable JsonDeserializer<?> findBeanDeserializer(
@@ -242,6 +246,13 @@ public final class WireCodec {
             Map<Member, AnnotatedMember> members = new HashMap<>();
             bean.getClassInfo().memberMethods().forEach(method -> members.put(method.getMember(), method));
             bean.getClassInfo().fields().forEach(field -> members.put(field.getMember(), field));
+            // Jackson does not list a field that a subclass hides.
+            for (Field field : FieldComparison.instanceFieldsOf(bean.getBeanClass())) {
+                TypeResolutionContext owner = new TypeResolutionContext.Basic(
+                        provider.getTypeFactory(),
+                        bean.getType().findSuperType(field.getDeclaringClass()).getBindings());
+                members.putIfAbsent(field, new AnnotatedField(owner, field, new AnnotationMap()));
+            }
             PropertyBuilder properties = constructPropertyBuilder(provider.getConfig(), bean);
             List<BeanPropertyWriter> writers = new ArrayList<>();
             for (Component component : Component.listOf(bean.getBeanClass())) {

@@ -116,7 +116,7 @@ public final class JsonCodec {
     /** Runs the application's constructors, and the methods that sets and maps call, which may throw anything. */
     private @Nullable Object decode(Cbor encoded, boolean isRequest) {
         try {
-            return isRequest ? codec.decodeInput(encoded) : codec.decode(encoded);
+            return isRequest ? codec.decodeInput(encoded) : codec.decodeOutput(encoded);
         } catch (OutOfMemoryError notTheSendersFault) {
             throw notTheSendersFault;
         } catch (Throwable thrown) {

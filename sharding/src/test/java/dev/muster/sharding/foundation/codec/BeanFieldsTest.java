@@ -59,6 +59,7 @@ class BeanFieldsTest {
         JsonNode tree = WireCodec.readTree(
                 invoices.encodeWithMarks(StoredBeans.invoice(7)).bytes());
         tree.properties().removeIf(entry -> entry.getValue().isNull());
+        tree.at("/positions/0").properties().removeIf(entry -> entry.getValue().isNull());
 
         assertThat(tree).isEqualTo(WireCodec.readTree(EARLIER.bytes()));
     }

@@ -122,7 +122,8 @@ class ConversionsTest {
         Address address = new Address();
         address.zipCode = "10115";
 
-        assertThat(WireCodec.readTree(codec.encode(address).bytes())).hasToString("{\"zip_code\":\"10115\"}");
+        assertThat(WireCodec.readTree(codec.encode(address).bytes()))
+                .hasToString("{\"@=\":null,\"zip_code\":\"10115\"}");
         assertThatThrownBy(() -> read(Address.class, "[\"java.lang.Thread\",{}]"))
                 .isInstanceOf(InvalidJsonException.class);
     }
