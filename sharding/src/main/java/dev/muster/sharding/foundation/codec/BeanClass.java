@@ -214,7 +214,8 @@ final class BeanClass implements RecordLikeClass {
         for (int index = omitted.nextClearBit(0); index < values.length; index = omitted.nextClearBit(index + 1)) {
             try {
                 // The setter of a write-only field may be as slow as a password hash, but a builder may require it.
-                if (buildMethod != null || !isInternal(index)) {
+                if ((buildMethod != null || !isInternal(index))
+                        && !(isComplete && lacksSetter(index) && refill(target, index, values[index]))) {
                     target = set(target, index, values[index]);
                 }
             } catch (InvocationTargetException refusal) {
@@ -258,27 +259,45 @@ final class BeanClass implements RecordLikeClass {
     }
 
     /** Keeps what depends on a container: an index that its setter builds, its order, and views of it. */
-    @SuppressWarnings("ReferenceEquality") // A container that all instances share must not be changed.
     private void restoreContainer(Object bean, int index, @Nullable Object value) throws ReflectiveOperationException {
         if (buildMethod != null || holds(bean, index, value)) {
             return;
         }
         try {
-            set(bean, index, value);
+            if (!lacksSetter(index)) {
+                set(bean, index, value);
+            }
         } catch (InvocationTargetException ignored) {
             // The stored value is assigned instead.
         }
-        Component field = components.get(index);
-        Object container = field.readValue(bean);
-        if (container != null
-                && creator.getParameterCount() == 0
-                && (Modifier.isFinal(field.reader().getModifiers())
-                        || container instanceof SortedMap
-                        || container instanceof SortedSet)
-                && !holds(bean, index, value)
-                && container != field.readValue(instantiate(new Object[0]))) {
-            BeanValues.refill(container, value);
+        if (!holds(bean, index, value)) {
+            refill(bean, index, value);
         }
+    }
+
+    /** Fills a final or sorted container instead of replacing it, and returns whether the bean then has the value. */
+    @SuppressWarnings("ReferenceEquality") // A container that all instances share must not be changed.
+    private boolean refill(Object bean, int index, @Nullable Object value) throws ReflectiveOperationException {
+        Field field = properties.get(index).field();
+        if (field == null
+                || buildMethod != null
+                || creator.getParameterCount() > 0
+                || !(value instanceof Collection || value instanceof Map)) {
+            return false;
+        }
+        Object container = field.get(bean);
+        boolean isKept = Modifier.isFinal(field.getModifiers())
+                || (isInternal(index) && (container instanceof SortedMap || container instanceof SortedSet));
+        if (container == null || !isKept || container == field.get(instantiate(new Object[0]))) {
+            return false;
+        }
+        BeanValues.refill(container, value);
+        return holds(bean, index, value);
+    }
+
+    private boolean lacksSetter(int index) {
+        Mutator mutator = properties.get(index).mutator();
+        return mutator == null || mutator.member() instanceof Field;
     }
 
     /** Assigns the values of properties that have since been hidden, and leaves the others as they are. */

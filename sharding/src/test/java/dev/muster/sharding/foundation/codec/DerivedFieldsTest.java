@@ -272,6 +272,27 @@ class DerivedFieldsTest {
         assertThat(copyOf(new Flag(true)).isActive()).isTrue();
     }
 
+    @WireBean
+    static final class Basket {
+        private final List<String> items = new ArrayList<>();
+        private final List<String> view = Collections.unmodifiableList(items);
+
+        public List<String> getItems() {
+            return view;
+        }
+    }
+
+    @Test
+    void a_view_of_a_final_property_stays_attached() {
+        Basket basket = new Basket();
+        basket.items.add("tea");
+
+        Basket copy = copyOf(basket);
+        copy.items.add("milk");
+
+        assertThat(copy.getItems()).containsExactly("tea", "milk");
+    }
+
     private static Order orderOf(int lines) {
         Order order = new Order();
         order.setLines(Stream.generate(Line::new).limit(lines).toList());
