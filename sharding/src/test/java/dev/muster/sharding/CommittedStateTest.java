@@ -130,13 +130,15 @@ class CommittedStateTest {
     }
 
     @Test
-    void a_rejection_keeps_what_on_activate_has_prepared() {
+    void a_rejection_undoes_only_its_own_handler() {
         try (ClusterKit kit = open(1, false)) {
             EntityRef<Saved> saved = kit.entity(Saved.class, "a");
+            saved.await(new Saved.Put(2, Ending.REPLY));
             assertThatThrownBy(() -> saved.await(new Saved.Put(1, Ending.REJECT)))
                     .isInstanceOf(RequestRejected.class);
 
             assertThat(saved.await(new Saved.Get()).owner).isEqualTo("a");
+            assertThat(saved.await(new Saved.Get()).all).containsExactly(2);
         }
     }
 

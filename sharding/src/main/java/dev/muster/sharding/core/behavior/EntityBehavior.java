@@ -277,11 +277,11 @@ public final class EntityBehavior {
 
     /** Returns whether a handler has changed the state in place since the last write. */
     public boolean hasUnstoredChanges() {
-        return stateGuard != null && stateGuard.hasChanged();
+        return stateGuard != null && stateGuard.hasUnstoredChanges();
     }
 
-    /** Undoes those changes. If this throws, the entity must restart. */
-    public void undoUnstoredChanges() {
+    /** Undoes what the latest handler has changed in place. If this throws, the entity must restart. */
+    public void undoChanges() {
         if (stateGuard != null) {
             state = stateGuard.undo(state());
         }
@@ -734,11 +734,19 @@ public final class EntityBehavior {
     @SuppressWarnings(
             "unchecked") // only persist(V...), save(S) and forget() of an entity with state S create these effects
     private List<BehaviorOutput> interpret(Effect<?> effect) {
+        if (stateGuard != null
+                && (effect instanceof Effect.Reply<?>
+                        || effect instanceof Effect.Done
+                        || effect instanceof Effect.Later<?>
+                        || (effect instanceof Effect.Write<?, ?> write
+                                && write.events().isEmpty()))) {
+            stateGuard.keepChanges();
+        }
         if (effect instanceof Effect.Reply<?> reply) {
             return List.of(BehaviorOutput.ofReply(reply.value()));
         }
         if (effect instanceof Effect.Reject<?> reject) {
-            undoUnstoredChanges();
+            undoChanges();
             return List.of(new BehaviorOutput.Reject(
                     reject.code(), Objects.requireNonNullElse(reject.reason(), "no reason was given")));
         }

@@ -4,7 +4,7 @@ import dev.muster.sharding.foundation.codec.StateMemento;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Undoes what has been changed in place in a mutable state since its last write. Not thread safe. */
+/** Undoes what the latest handler has changed in place in a mutable state. Not thread safe. */
 public final class StateGuard {
     /** The time for storing an event must not grow with the state, which its handler should not change anyway. */
     private static final int MAX_EVENT_SOURCED_ELEMENTS = 1000;
@@ -12,7 +12,9 @@ public final class StateGuard {
     private final int maxElements;
     private final Supplier<Object> reload;
 
-    /** Null until a handler reads the state. What {@code onActivate} has prepared is therefore part of it. */
+    private boolean hasUnstoredChanges;
+
+    /** Null unless a handler has read the state, and its result can still be discarded. */
     private @Nullable StateMemento memento;
 
     /** Creates a guard. {@code reload} replaces a state that cannot be restored in place, or throws. */
@@ -27,20 +29,25 @@ public final class StateGuard {
         }
     }
 
-    boolean hasChanged() {
-        return memento != null && memento.hasChanged();
+    boolean hasUnstoredChanges() {
+        return hasUnstoredChanges;
     }
 
-    /** Returns the committed state, which is normally the same object. */
-    Object undo(Object state) {
-        if (memento == null || memento.restore()) {
-            return state;
-        }
+    /** Is called when a handler has succeeded without a write. */
+    void keepChanges() {
+        hasUnstoredChanges |= memento != null && memento.hasChanged();
         memento = null;
-        return reload.get();
+    }
+
+    /** Returns the state from before the handler, which is normally the same object. */
+    Object undo(Object state) {
+        StateMemento before = memento;
+        memento = null;
+        return before == null || before.restore() ? state : reload.get();
     }
 
     void onStateReplaced() {
+        hasUnstoredChanges = false;
         memento = null;
     }
 }

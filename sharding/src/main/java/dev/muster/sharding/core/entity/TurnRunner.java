@@ -197,7 +197,7 @@ final class TurnRunner {
         instance.behavior().discardPendingWrite();
         mailbox.forEachFeature(feature -> feature.onDiscarded(turn));
         try {
-            instance.behavior().undoUnstoredChanges();
+            instance.behavior().undoChanges();
             instance.storage().restoreCommittedState(instance);
         } catch (Throwable thrown) { // Constructors and accessors are user code.
             fail(turn, thrown);

@@ -13,10 +13,11 @@ import java.util.Map;
  * How the objects of a class can be changed in place, for code that walks a state.
  *
  * @param links the fields that can lead to a mutable object
- * @param variables the fields that are not final
+ * @param variables the fields that are neither final nor transient
+ * @param transients the transient fields that are not final
  * @param isConverted whether the fields are the class's own matter, because a converter encodes it
  */
-record ObjectLayout(Kind kind, List<Link> links, List<Field> variables, boolean isConverted) {
+record ObjectLayout(Kind kind, List<Link> links, List<Field> variables, List<Field> transients, boolean isConverted) {
     private static final ClassValue<ObjectLayout> CACHE = new ClassValue<>() {
         @Override
         protected ObjectLayout computeValue(Class<?> type) {
@@ -58,6 +59,7 @@ record ObjectLayout(Kind kind, List<Link> links, List<Field> variables, boolean 
         }
         List<Link> links = new ArrayList<>();
         List<Field> variables = new ArrayList<>();
+        List<Field> transients = new ArrayList<>();
         for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
             for (Field field : owner.getDeclaredFields()) {
                 if (Modifier.isStatic(field.getModifiers()) || field.isSynthetic()) {
@@ -70,15 +72,20 @@ record ObjectLayout(Kind kind, List<Link> links, List<Field> variables, boolean 
                     links.add(new Link(field, mayHaveMutableElements(declared)));
                 }
                 if (!Modifier.isFinal(field.getModifiers())) {
-                    variables.add(field);
+                    (Modifier.isTransient(field.getModifiers()) ? transients : variables).add(field);
                 }
             }
         }
-        return new ObjectLayout(kindOf(type, variables), List.copyOf(links), List.copyOf(variables), converter != null);
+        return new ObjectLayout(
+                kindOf(type, variables),
+                List.copyOf(links),
+                List.copyOf(variables),
+                List.copyOf(transients),
+                converter != null);
     }
 
     private static ObjectLayout withoutFields(Kind kind) {
-        return new ObjectLayout(kind, List.of(), List.of(), kind == Kind.OPAQUE);
+        return new ObjectLayout(kind, List.of(), List.of(), List.of(), kind == Kind.OPAQUE);
     }
 
     private static boolean mayHaveMutableElements(JavaType type) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.ObjectLayout.Kind;
 import dev.muster.sharding.foundation.codec.ObjectLayout.Link;
 import java.lang.reflect.Array;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.ConcurrentModificationException;
 import java.util.Date;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -26,13 +28,30 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings(
         "ReferenceEquality") // Each object is copied by itself, so a reference is unchanged if it is identical.
 public final class StateMemento {
-    /** Each object precedes those that it contains. */
+    /** A mutable element takes about this much longer to copy than a reference. */
+    private static final int MUTABLE_ELEMENT_WEIGHT = 10;
+
+    /** Those of the stored fields come first, and then those that only transient fields lead to. */
     private List<Part> parts = List.of();
 
+    private int storedPartCount;
+    private List<Object> withTransients = List.of();
+
     private @Nullable Set<Object> visited;
-    private int remainingElements;
+    private long remainingElements;
+
+    /** An element must be restored before a collection hashes or sorts it, and both before a conversion is compared. */
+    private enum Stage {
+        VALUES,
+        INDEXES,
+        CONVERSIONS
+    }
 
     private interface Part {
+        default Stage stage() {
+            return Stage.VALUES;
+        }
+
         boolean hasChanged();
 
         /** Throws if the object cannot be restored. */
@@ -47,25 +66,44 @@ public final class StateMemento {
     public static StateMemento of(Object state, int maxElements) {
         StateMemento memento = new StateMemento(maxElements);
         memento.visit(state, null, 0);
-        memento.visited = null;
+        memento.storedPartCount = memento.parts.size();
+        for (int index = 0; index < memento.withTransients.size(); index++) {
+            memento.visitTransients(memento.withTransients.get(index));
+        }
         return memento;
     }
 
+    /** Returns whether anything but transient data has changed. */
     public boolean hasChanged() {
-        return parts.stream().anyMatch(Part::hasChanged);
+        for (int index = 0; index < storedPartCount; index++) {
+            if (parts.get(index).hasChanged()) {
+                return true;
+            }
+        }
+        return false;
     }
 
-    /** Undoes the changes, and returns false if one remains. An element is restored before a set hashes it. */
+    /**
+     * Undoes the changes, and returns false if one remains. Transient data may be derived from the rest, so it is restored
+     * together with that, but not by itself.
+     */
     public boolean restore() {
+        if (!hasChanged()) {
+            return true;
+        }
         boolean isComplete = true;
-        for (int index = parts.size() - 1; index >= 0; index--) {
-            Part part = parts.get(index);
-            try {
-                if (part.hasChanged()) {
-                    part.restore();
+        for (Stage stage : Stage.values()) {
+            for (int index = parts.size() - 1; index >= 0; index--) {
+                Part part = parts.get(index);
+                try {
+                    if (part.stage() == stage && part.hasChanged()) {
+                        part.restore();
+                    }
+                } catch (IllegalAccessException
+                        | UnsupportedOperationException
+                        | ConcurrentModificationException unrestorable) {
+                    isComplete &= index >= storedPartCount;
                 }
-            } catch (IllegalAccessException | UnsupportedOperationException readOnly) {
-                isComplete = false;
             }
         }
         return isComplete;
@@ -79,14 +117,15 @@ public final class StateMemento {
         ObjectLayout layout = ObjectLayout.of(value.getClass());
         boolean isContainer = layout.kind() == Kind.CONTAINER;
         boolean visitsElements = via == null || via.hasMutableElements();
+        long weight = visitsElements ? MUTABLE_ELEMENT_WEIGHT : 1;
         if ((via != null && via.isTransient() && isSharedWithThreads(value))
-                || (layout.kind() != Kind.IMMUTABLE && !isFirstVisit(value))) {
+                || (mayCloseCycle(value, layout) && !isFirstVisit(value))) {
             return;
         }
         if (value instanceof Optional<?> optional) {
             visit(optional.orElse(null), via, depth + 1);
         } else if (value instanceof Collection<?> elements) {
-            if ((isContainer || visitsElements) && tryCount(elements.size())) {
+            if ((isContainer || visitsElements) && tryCount(weight * elements.size())) {
                 Object[] copy = elements.toArray();
                 if (isContainer) {
                     add(new Elements((Collection<Object>) elements, copy));
@@ -94,7 +133,7 @@ public final class StateMemento {
                 visitAll(copy, via, depth);
             }
         } else if (value instanceof Map<?, ?> map) {
-            if ((isContainer || visitsElements) && tryCount(map.size())) {
+            if ((isContainer || visitsElements) && tryCount(weight * map.size())) {
                 Entries copy = new Entries(
                         (Map<Object, Object>) map,
                         map.keySet().toArray(),
@@ -120,16 +159,41 @@ public final class StateMemento {
     private void visitObject(Object value, ObjectLayout layout, int depth) {
         if (value instanceof Date date) {
             add(new Time(date, date.getTime()));
-        } else if (layout.kind() == Kind.OPAQUE) {
-            Converter converter = Objects.requireNonNull(Converters.find(value.getClass()));
-            add(new Opaque(value, converter, converter.toSupported(value)));
-        } else if (!layout.variables().isEmpty()) {
+        } else if (layout.isConverted()
+                && Converters.find(value.getClass()) instanceof DeclaredConverter<?, ?> converter) {
+            add(new Opaque(value, converter, Opaque.tryConvert(value, converter))); // Its fields may have any class.
+        }
+        if (!layout.variables().isEmpty()) {
             add(Fields.of(value, layout.variables()));
         }
+        boolean hasTransients = !layout.transients().isEmpty();
         for (int index = 0; index < layout.links().size(); index++) {
             Link link = layout.links().get(index);
-            visit(FieldComparison.read(link.field(), value), link, depth + 1);
+            hasTransients |= link.isTransient();
+            if (!link.isTransient()) {
+                visit(FieldComparison.read(link.field(), value), link, depth + 1);
+            }
         }
+        if (hasTransients) {
+            withTransients = withTransients.isEmpty() ? new ArrayList<>() : withTransients;
+            withTransients.add(value);
+        }
+    }
+
+    private void visitTransients(Object owner) {
+        ObjectLayout layout = ObjectLayout.of(owner.getClass());
+        add(Fields.of(owner, layout.transients()));
+        for (Link link : layout.links()) {
+            try {
+                visit(link.isTransient() ? FieldComparison.read(link.field(), owner) : null, link, 0);
+            } catch (ConcurrentModificationException ignored) {
+                // It is an outdated view, or belongs to another thread.
+            }
+        }
+    }
+
+    private static boolean mayCloseCycle(Object value, ObjectLayout layout) {
+        return layout.kind() != Kind.IMMUTABLE || !(layout.links().isEmpty() || value instanceof Record);
     }
 
     private void visitAll(Object[] elements, @Nullable Link via, int depth) {
@@ -148,7 +212,7 @@ public final class StateMemento {
                 : name.startsWith("java.util.concurrent.");
     }
 
-    private boolean tryCount(int elements) {
+    private boolean tryCount(long elements) {
         boolean fits = elements <= remainingElements;
         remainingElements -= fits ? elements : 0;
         return fits;
@@ -215,6 +279,11 @@ public final class StateMemento {
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     private record Elements(Collection<Object> collection, Object[] copy) implements Part {
         @Override
+        public Stage stage() {
+            return collection instanceof List ? Stage.VALUES : Stage.INDEXES;
+        }
+
+        @Override
         public boolean hasChanged() {
             // A changed element may have been added again under another hash code.
             return differs(collection, copy)
@@ -236,8 +305,15 @@ public final class StateMemento {
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     private record Entries(Map<Object, Object> map, Object[] keys, Object[] values) implements Part {
         @Override
+        public Stage stage() {
+            return Stage.INDEXES;
+        }
+
+        @Override
         public boolean hasChanged() {
-            return differs(map.keySet(), keys) || differs(map.values(), values);
+            return differs(map.keySet(), keys)
+                    || differs(map.values(), values)
+                    || !map.keySet().containsAll(Arrays.asList(keys));
         }
 
         @Override
@@ -281,10 +357,24 @@ public final class StateMemento {
         }
     }
 
-    private record Opaque(Object value, Converter converter, Object supported) implements Part {
+    private record Opaque(
+            Object value, Converter converter, @Nullable Object supported) implements Part {
+        static @Nullable Object tryConvert(Object value, Converter converter) {
+            try {
+                return converter.toSupported(value);
+            } catch (UnserializableMessage incomplete) {
+                return null;
+            }
+        }
+
+        @Override
+        public Stage stage() {
+            return Stage.CONVERSIONS;
+        }
+
         @Override
         public boolean hasChanged() {
-            return !BeanValues.hasSameContent(supported, converter.toSupported(value));
+            return !BeanValues.hasSameContent(supported, tryConvert(value, converter));
         }
 
         @Override

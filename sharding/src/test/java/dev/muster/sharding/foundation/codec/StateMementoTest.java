@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 
@@ -67,5 +68,30 @@ class StateMementoTest {
         memento.restore();
 
         assertThat(board.sharedCache).containsKey("rate");
+    }
+
+    @Test
+    void keeps_transient_data_if_nothing_else_has_changed() {
+        StateMemento memento = StateMemento.of(board, 100);
+        board.index.add("bob");
+
+        memento.restore();
+
+        assertThat(board.index).contains("bob");
+    }
+
+    @Test
+    void restores_an_element_before_the_index_that_sorts_it() {
+        Board other = new Board();
+        other.total = 1;
+        Set<Board> ranking = new TreeSet<>(Comparator.comparingLong(each -> each.total));
+        ranking.addAll(List.of(board, other));
+        StateMemento memento = StateMemento.of(List.of(board, other, ranking), 1000);
+        ranking.remove(board);
+        board.total = 1;
+
+        memento.restore();
+
+        assertThat(ranking).containsExactly(board, other);
     }
 }
