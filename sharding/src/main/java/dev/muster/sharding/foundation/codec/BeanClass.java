@@ -214,7 +214,8 @@ final class BeanClass implements RecordLikeClass {
         for (int index = omitted.nextClearBit(0); index < values.length; index = omitted.nextClearBit(index + 1)) {
             try {
                 // The setter of a write-only field may be as slow as a password hash, but a builder may require it.
-                if ((buildMethod != null || !isInternal(index))
+                // An incomplete writer has stored only properties, and relied on their setters.
+                if ((buildMethod != null || !isComplete || !isInternal(index))
                         && !(isComplete && lacksSetter(index) && refill(target, index, values[index]))) {
                     target = set(target, index, values[index]);
                 }
@@ -288,14 +289,18 @@ final class BeanClass implements RecordLikeClass {
         Object container = field.get(bean);
         boolean isKept = Modifier.isFinal(field.getModifiers())
                 || (isInternal(index) && (container instanceof SortedMap || container instanceof SortedSet));
-        if (container == null || !isKept || container == field.get(instantiate(new Object[0]))) {
+        // A wrapper or a view, which are nested classes, may write through to a shared container.
+        if (container == null
+                || !isKept
+                || container.getClass().isMemberClass()
+                || container == field.get(instantiate(new Object[0]))) {
             return false;
         }
         BeanValues.refill(container, value);
         return holds(bean, index, value);
     }
 
-    private boolean lacksSetter(int index) {
+    boolean lacksSetter(int index) {
         Mutator mutator = properties.get(index).mutator();
         return mutator == null || mutator.member() instanceof Field;
     }

@@ -96,12 +96,23 @@ final class FieldPlacements {
             }
         }
         BiPredicate<@Nullable Object, @Nullable Object> isSame = FieldComparison.assumingSame(pairs);
+        // The setter of a stored field may reproduce the others, as with an index over a hidden list.
+        return placeAll(pairs, isSame, false) || placeAll(pairs, isSame, true);
+    }
+
+    private boolean placeAll(
+            IdentityHashMap<Object, Object> pairs,
+            BiPredicate<@Nullable Object, @Nullable Object> isSame,
+            boolean lacksSetter) {
         boolean reachesMoreBeans = false;
         for (Object bean : originals) {
             BeanClass type = BeanClass.of(bean.getClass());
             for (int index = 0; index < type.components().size(); index++) {
                 Component field = type.components().get(index);
-                if (type.isInternal(index) && type.hasDefault(index) && placements.get(field) != Placement.COMPONENT) {
+                if (type.isInternal(index)
+                        && type.lacksSetter(index) == lacksSetter
+                        && type.hasDefault(index)
+                        && placements.get(field) != Placement.COMPONENT) {
                     Placement placement = place(field, bean, pairs, isSame);
                     placements.merge(field, placement, (one, other) -> one.compareTo(other) < 0 ? other : one);
                     reachesMoreBeans |= placement == Placement.COMPONENT && !SchemaDescriber.isScalar(field.type());
@@ -125,12 +136,20 @@ final class FieldPlacements {
         boolean isHashCode = value instanceof Integer number
                 && field.name().toLowerCase(Locale.ROOT).contains("hash")
                 && number != 0
-                && number == copy.hashCode();
+                && hasHashCode(copy, number);
         if (!isSame.test(value, field.readValue(copy))) {
             return Placement.COMPONENT;
         }
         List<Object> contents = new ArrayList<>();
         BeanValues.forEachBean(value, contents::add);
         return isHashCode || contents.stream().anyMatch(pairs::containsKey) ? Placement.OMITTED : Placement.NOTE;
+    }
+
+    private static boolean hasHashCode(Object bean, int code) {
+        try {
+            return bean.hashCode() == code;
+        } catch (RuntimeException | StackOverflowError unhashable) {
+            return false;
+        }
     }
 }

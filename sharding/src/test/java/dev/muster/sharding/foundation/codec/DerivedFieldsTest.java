@@ -293,6 +293,53 @@ class DerivedFieldsTest {
         assertThat(copy.getItems()).containsExactly("tea", "milk");
     }
 
+    @WireBean
+    static final class Price {
+        private int net;
+        private int gross;
+
+        @JsonIgnore
+        public int getNet() {
+            return net;
+        }
+
+        public void setNet(int net) {
+            this.net = net;
+            gross = 2 * net;
+        }
+    }
+
+    @Test
+    void a_property_that_has_since_been_hidden_passes_through_its_setter() {
+        record Earlier(int net) {}
+
+        assertThat(((Price) TypeCodec.of(Price.class).decode(encode(new Earlier(5)))).gross)
+                .isEqualTo(10);
+    }
+
+    @WireBean
+    static final class HiddenOrder {
+        @JsonIgnore
+        private List<Price> prices = List.of();
+
+        private final List<Price> open = new ArrayList<>();
+
+        public void setPrices(List<Price> prices) {
+            this.prices = prices;
+            open.addAll(prices);
+        }
+    }
+
+    @Test
+    void an_index_over_a_hidden_list_has_the_elements_of_that_list() {
+        HiddenOrder order = new HiddenOrder();
+        order.setPrices(List.of(new Price()));
+
+        HiddenOrder copy = copyOf(order);
+
+        assertThat(copy.open).singleElement().isSameAs(copy.prices.get(0));
+    }
+
     private static Order orderOf(int lines) {
         Order order = new Order();
         order.setLines(Stream.generate(Line::new).limit(lines).toList());
