@@ -44,6 +44,7 @@ final class Nginx implements AutoCloseable {
             upstream api { %s }
             server {
               listen 127.0.0.1:%d;
+              proxy_read_timeout 32s;
               proxy_http_version 1.1;
               proxy_set_header Host $http_host;
               proxy_set_header Upgrade $http_upgrade;
