@@ -107,6 +107,9 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
     private boolean isHead;
     private boolean supportsChunks;
 
+    /** Whether the client is known to discard a pooled connection as soon as it receives anything there. */
+    private boolean isWatchedWhileIdle;
+
     /** Whether reading cannot reveal a disconnect, because the input has ended or a pipelined request is waiting. */
     private volatile boolean isInputHidden;
 
@@ -224,6 +227,8 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
                 HttpUtil.getContentLength(request, -1L),
                 server.settings().maxBodyBytes(),
                 server.service().admit(parsed, isOverLimit).open(address));
+        isWatchedWhileIdle =
+                request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("Java-http-client/");
         supportsChunks = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
         isLastRequest |= !supportsChunks || !HttpUtil.isKeepAlive(request);
         if (HttpUtil.is100ContinueExpected(request)) {
@@ -398,13 +403,16 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
 
     /**
      * However long the connection has been idle, a request may be on its way. Its client could not tell a silent close
-     * from a crash after the request has run, so that request is refused in advance, and discarded if it arrives.
+     * from a crash after the request has run, so the JDK's client, on which Muster's own is built, gets a
+     * refusal in advance. Others would keep it in their pool, and take it for the response to a call after the restart.
      */
     @Override
     public void closeIfIdle() {
-        if (state == State.IDLE) {
+        if (state == State.IDLE && isWatchedWhileIdle) {
             isHead = false;
             refuse(Refusal.stopping());
+        } else if (state == State.IDLE) {
+            channel.close();
         }
     }
 

@@ -288,8 +288,9 @@ class ApiServerLimitsTest {
 
         CompletableFuture<Void> closed = CompletableFuture.runAsync(node::close);
 
-        assertThat(idle.read().status()).isEqualTo(408);
-        assertThat(idle.readToEnd()).isEmpty();
+        assertThat(idle.readToEnd())
+                .as("what a pool would take for the next response")
+                .isEmpty();
         idle.close();
         assertThat(watcher.readToEnd()).endsWith("0\r\n\r\n");
         await().atMost(PATIENCE)

@@ -28,7 +28,8 @@ class ApiShutdownTest {
             RawClient.Response refusal;
             String rest;
             try (RawClient idle = new RawClient(node.apiAddress())) {
-                idle.send(post("Gate/a/Pass", "")).read();
+                idle.send(post("Gate/a/Pass", "", "User-Agent: Java-http-client/17"))
+                        .read();
 
                 closed = CompletableFuture.runAsync(node::close);
                 refusal = idle.read();
