@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletionStage;
@@ -31,7 +32,11 @@ class CommittedStateTest {
     }
 
     public static final class Saved extends DurableEntity<Saved, Items> {
-        public record Put(int item, Ending ending) implements Request<Saved, Void> {}
+        public record Put(List<Integer> items, Ending ending) implements Request<Saved, Void> {
+            Put(int item, Ending ending) {
+                this(List.of(item), ending);
+            }
+        }
 
         public record Get() implements Request<Saved, Items> {}
 
@@ -39,7 +44,7 @@ class CommittedStateTest {
             super(new Items());
             on(Saved.Get.class, get -> reply(state()));
             on(Saved.Put.class, put -> {
-                state().all.add(put.item());
+                state().all.addAll(put.items());
                 return switch (put.ending()) {
                     case WRITE -> save(state()).thenDone();
                     case REJECT -> reject("invalid");
@@ -155,6 +160,19 @@ class CommittedStateTest {
 
             assertThat(sourced.await(new Sourced.Get()).all())
                     .containsExactly(IntStream.rangeClosed(0, 120).boxed().toList());
+        }
+    }
+
+    @Test
+    void a_large_state_is_restored_after_a_request_that_was_taken_for_a_query() {
+        try (ClusterKit kit = open(1, false)) {
+            EntityRef<Saved> saved = kit.entity(Saved.class, "a");
+            saved.await(new Saved.Put(Collections.nCopies(2000, 0), Ending.WRITE));
+            saved.await(new Saved.Put(List.of(), Ending.REPLY));
+            assertThatThrownBy(() -> saved.await(new Saved.Put(1, Ending.REJECT)))
+                    .isInstanceOf(RequestRejected.class);
+
+            assertThat(saved.await(new Saved.Get()).all).hasSize(2000);
         }
     }
 

@@ -270,12 +270,12 @@ public final class EntityBehavior {
     Object exposeState() {
         Object current = state();
         if (stateGuard != null && sideEffects.isHandlerRunning()) {
-            stateGuard.beforeUse(current);
+            stateGuard.beforeUse(current, sideEffects.currentRequest());
         }
         return current;
     }
 
-    /** Returns whether a handler has changed the state in place since the last write. */
+    /** Returns whether a handler may have changed the state in place since the last write. */
     public boolean hasUnstoredChanges() {
         return stateGuard != null && stateGuard.hasUnstoredChanges();
     }
@@ -740,7 +740,7 @@ public final class EntityBehavior {
                         || effect instanceof Effect.Later<?>
                         || (effect instanceof Effect.Write<?, ?> write
                                 && write.events().isEmpty()))) {
-            stateGuard.keepChanges();
+            stateGuard.keepChanges(state());
         }
         if (effect instanceof Effect.Reply<?> reply) {
             return List.of(BehaviorOutput.ofReply(reply.value()));

@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings(
         "ReferenceEquality") // Each object is copied by itself, so a reference is unchanged if it is identical.
 public final class StateMemento {
+    private static final int MAX_ELEMENTS = 1000;
+
     /** A mutable element takes about this much longer to copy than a reference. */
     private static final int MUTABLE_ELEMENT_WEIGHT = 10;
 
@@ -38,7 +40,9 @@ public final class StateMemento {
     private List<Object> withTransients = List.of();
 
     private @Nullable Set<Object> visited;
-    private long remainingElements;
+    private final boolean isBounded;
+    private long remainingElements = MAX_ELEMENTS;
+    private boolean isLarge;
 
     /** An element must be restored before a collection hashes or sorts it, and both before a conversion is compared. */
     private enum Stage {
@@ -58,19 +62,28 @@ public final class StateMemento {
         void restore() throws IllegalAccessException;
     }
 
-    private StateMemento(int maxElements) {
-        this.remainingElements = maxElements;
+    private StateMemento(boolean isBounded) {
+        this.isBounded = isBounded;
     }
 
-    /** Copies a state, apart from the collections that would take the number of elements over a limit. */
-    public static StateMemento of(Object state, int maxElements) {
-        StateMemento memento = new StateMemento(maxElements);
+    /** Copies a state. A bounded memento skips large collections, and runs no conversion. */
+    public static StateMemento of(Object state, boolean isBounded) {
+        StateMemento memento = new StateMemento(isBounded);
         memento.visit(state, null, 0);
         memento.storedPartCount = memento.parts.size();
         for (int index = 0; index < memento.withTransients.size(); index++) {
             memento.visitTransients(memento.withTransients.get(index));
         }
         return memento;
+    }
+
+    /** Returns whether a bounded memento skips a part of this state. */
+    public boolean isLarge() {
+        return isLarge;
+    }
+
+    public boolean isPartial() {
+        return isLarge && isBounded;
     }
 
     /** Returns whether anything but transient data has changed. */
@@ -160,7 +173,8 @@ public final class StateMemento {
         if (value instanceof Date date) {
             add(new Time(date, date.getTime()));
         } else if (layout.isConverted()
-                && Converters.find(value.getClass()) instanceof DeclaredConverter<?, ?> converter) {
+                && Converters.find(value.getClass()) instanceof DeclaredConverter<?, ?> converter
+                && tryCount(Long.MAX_VALUE)) {
             add(new Opaque(value, converter, Opaque.tryConvert(value, converter))); // Its fields may have any class.
         }
         if (!layout.variables().isEmpty()) {
@@ -215,7 +229,8 @@ public final class StateMemento {
     private boolean tryCount(long elements) {
         boolean fits = elements <= remainingElements;
         remainingElements -= fits ? elements : 0;
-        return fits;
+        isLarge |= !fits;
+        return fits || !isBounded;
     }
 
     private boolean isFirstVisit(Object value) {

@@ -31,7 +31,7 @@ class StateMementoTest {
     @Test
     void restores_the_same_objects_with_their_comparators_and_indexes() {
         board.best.put(5L, "ann");
-        StateMemento memento = StateMemento.of(List.of(board), 100);
+        StateMemento memento = StateMemento.of(List.of(board), false);
         assertThat(memento.hasChanged()).isFalse();
         board.total = 7;
         board.best.put(7L, "bob");
@@ -52,7 +52,9 @@ class StateMementoTest {
 
     @Test
     void restores_the_fields_beside_a_collection_over_the_limit() {
-        StateMemento memento = StateMemento.of(board, 0);
+        board.grid = new int[1][5000];
+        StateMemento memento = StateMemento.of(board, true);
+        assertThat(memento.isPartial()).isTrue();
         board.total = 7;
 
         memento.restore();
@@ -62,7 +64,7 @@ class StateMementoTest {
 
     @Test
     void leaves_a_transient_cache_to_the_threads_that_share_it() {
-        StateMemento memento = StateMemento.of(board, 100);
+        StateMemento memento = StateMemento.of(board, false);
         board.sharedCache.put("rate", "1.1");
 
         memento.restore();
@@ -72,7 +74,7 @@ class StateMementoTest {
 
     @Test
     void keeps_transient_data_if_nothing_else_has_changed() {
-        StateMemento memento = StateMemento.of(board, 100);
+        StateMemento memento = StateMemento.of(board, false);
         board.index.add("bob");
 
         memento.restore();
@@ -86,7 +88,7 @@ class StateMementoTest {
         other.total = 1;
         Set<Board> ranking = new TreeSet<>(Comparator.comparingLong(each -> each.total));
         ranking.addAll(List.of(board, other));
-        StateMemento memento = StateMemento.of(List.of(board, other, ranking), 1000);
+        StateMemento memento = StateMemento.of(List.of(board, other, ranking), false);
         ranking.remove(board);
         board.total = 1;
 
