@@ -3,12 +3,13 @@ import { showMembership } from "./membership.js";
 import { buildModel } from "./model.js";
 import { showPresence } from "./presence.js";
 import { showReplicas } from "./replicas.js";
-import { addVisit, showSharding } from "./sharding.js";
+import { showSharding } from "./sharding.js";
 import { control, follow, isLauncherLost, latestReadings, launcher, setTourPlaying } from "./sources.js";
 import { showSplitBrain } from "./split-brain.js";
 import { playTour } from "./tour.js";
+import { addVisit, showVisits } from "./visits.js";
 
-const INVITATION = "Kill, pause or cut off a node, and watch the cluster respond. Or play the tour, which takes a minute.";
+const INVITATION = "Kill or cut off a node, and watch Visits and Presence carry on. Or play the tour, which takes about 90 seconds.";
 const WITHOUT_CONTROLS = "A node serves this page. To kill or cut off nodes, open the address that ./muster demo prints.";
 
 let model = null;
@@ -22,7 +23,7 @@ function show() {
   showMembership(built, launcher, takeOver);
   showSplitBrain(built, launcher);
   showPresence(built);
-  model = { ...built, ...showSharding(built), isMerged: showReplicas(built, attempt) };
+  model = { ...built, ...showSharding(built), visitsOwner: showVisits(built, launcher), isMerged: showReplicas(built, attempt) };
   const count = model.observers.length;
   const [tone, text] = isLauncherLost ? ["bad", "The demo has stopped"] : count ? ["good", `Reading ${formatCount(count, "node")}`] : ["doubt", model.nodes.some((node) => node.state === "running") ? "No node replies on its own port" : "No node is running"];
   setAttributes(element("connection"), { class: `pill dot ${tone}` });
@@ -56,6 +57,13 @@ function say(panel, sentence) {
   element(panel)?.scrollIntoView({ block: "nearest", behavior: prefersReducedMotion() ? "auto" : "smooth" });
 }
 
+function showProgress({ step, steps, waiting }) {
+  element("tour-status").hidden = false;
+  setAttributes(element("progress"), { value: step, max: steps });
+  setText("step", `Step ${step} of ${steps}`);
+  setText("waiting", waiting);
+}
+
 async function toggleTour() {
   if (tour) {
     tour.abort();
@@ -66,7 +74,7 @@ async function toggleTour() {
   setTourPlaying(true);
   setText("tour", "Stop the tour");
   try {
-    await playTour(() => model, (panel, sentence) => signal.aborted || say(panel, sentence), signal);
+    await playTour(() => model, (panel, sentence) => signal.aborted || say(panel, sentence), (progress) => signal.aborted || showProgress(progress), signal);
     endTour(element("narration").textContent);
   } catch (failure) {
     if (!signal.aborted) {
@@ -79,6 +87,7 @@ async function toggleTour() {
 function endTour(sentence) {
   tour = null;
   setTourPlaying(false);
+  element("tour-status").hidden = true;
   setText("tour", "Play the tour");
   say("", sentence);
 }

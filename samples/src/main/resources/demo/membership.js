@@ -3,8 +3,8 @@ import { control } from "./sources.js";
 
 const ACTIONS = [
   { path: "kill", text: "Kill", hint: "Sends SIGKILL", states: ["starting", "running", "paused", "stopping"] },
-  { path: "pause", text: "Pause", hint: "Sends SIGSTOP or SIGCONT", states: ["running", "paused"] },
   { path: "cut", text: "Cut off", hint: "Drops its traffic to the other side", states: ["running", "paused"] },
+  { path: "pause", text: "Pause", hint: "Sends SIGSTOP or SIGCONT", states: ["running", "paused"] },
   { path: "stop", text: "Stop", hint: "Leaves the cluster gracefully", states: ["running"] },
 ];
 
@@ -44,8 +44,8 @@ function countProbes(views) {
 function createLane({ name, color }, attempt) {
   const trends = { suspicion: new Trend(), lease: new Trend() };
   trendsByName.set(name, trends);
-  const buttons = ACTIONS.map(({ hint }) => {
-    const button = Object.assign(createElement("button", ""), { title: hint });
+  const buttons = ACTIONS.map(({ path, hint }) => {
+    const button = Object.assign(createElement("button", `control-${path}`), { title: hint });
     button.addEventListener("click", () => button.ariaDisabled !== "true" && attempt(() => control(`${button.value}/${name}`)));
     return button;
   });

@@ -2,6 +2,7 @@
 
 const ENDED_STATES = ["killed", "stopped", "exited"];
 const SHOW_ENDED_MILLIS = 20000;
+const NODE_COLORS = ["#5558e8", "#0d8a7e", "#b03fb5", "#1f7fc1", "#638214", "#64748b", "#7c3aed"]; // Amber and red mean trouble.
 
 const stylesByAddress = new Map(); // Includes nodes that are gone, whose shards and decisions may still be shown.
 const colorsByName = new Map();
@@ -48,7 +49,7 @@ function isWorthShowing({ name, state, cutOff }) {
 
 function toNode(process, readings) {
   const { name, address, run, state } = process;
-  const color = colorsByName.get(name) ?? colorsByName.set(name, ownerColor(colorsByName.size)).get(name);
+  const color = colorsByName.get(name) ?? colorsByName.set(name, NODE_COLORS[colorsByName.size % NODE_COLORS.length]).get(name);
   stylesByAddress.set(address, { name, color });
   const hasEnded = ENDED_STATES.includes(state);
   const own = readings.filter((reading) => reading.membership.address === address && (!run || reading.state.run === run));

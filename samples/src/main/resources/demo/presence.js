@@ -1,41 +1,57 @@
-// The presence panel. The page joins the room on one node, and moves to another when that node fails.
+// The presence panel, with each node's own list of who is online.
+// The page joins the room on one node, and moves to another when that node fails.
 import { listen } from "./muster-events.js";
+import { visitsOwnerOf } from "./visits.js";
 
 const guest = loadOrCreateGuest();
 const tab = [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 let room = null;
 
-export function showPresence({ observers }) {
+export function showPresence({ nodes, observers }) {
+  stayInRoom(observers);
+  setChildren("views", nodes.map((node) => createView(node, nodes)));
+  const other = observers.find(({ reading }) => reading.state.node !== room?.name);
+  element("another-window").hidden = !other;
+  if (other) {
+    setAttributes(element("another-window"), { href: other.web || other.reading.origin });
+    setText("another-window", `Open another window on ${other.name}`);
+  }
+}
+
+function stayInRoom(observers) {
   const candidates = observers.filter((node) => node.hasLease === observers[0].hasLease && node.state === "running");
   if (!candidates.some(({ reading }) => reading.origin === room?.origin)) {
-    leaveRoom();
-    joinRoom(candidates[Math.floor(Math.random() * candidates.length)]);
+    room?.leave();
+    const node = candidates.find(({ reading }) => reading.origin === location.origin) ?? candidates[0];
+    room = node && joinRoom(node.reading);
   }
 }
 
-function joinRoom(node) {
-  if (node) {
-    const { origin } = node.reading;
-    room = { origin, leave: listen(`${origin}/api/room?${new URLSearchParams({ ...guest, tab })}`, { message: showPresent }) };
-  } else {
-    showPresent([]);
+function joinRoom({ origin, state }) {
+  return { origin, name: state.node, leave: listen(`${origin}/api/room?${new URLSearchParams({ ...guest, tab })}`, {}) };
+}
+
+function createView(node, nodes) {
+  const title = withTone(node.color, createElement("h3", "dot", node.name));
+  const view = createElement("li", node.cutOff ? "beyond-cut" : "", title);
+  view.dataset.key = node.name;
+  if (!node.isFresh) {
+    view.append(createElement("p", "absent", node.status || "no reply"));
+    return view;
   }
+  const { present, visits } = node.reading.state;
+  const isLive = visitsOwnerOf(node);
+  title.append(` sees ${new Set(present.map((session) => session.tab)).size} online`, createElement("small", isLive ? "" : "doubt", `${isLive ? "Visits" : "Waits at"} ${formatNumber(visits.total)}`));
+  for (const host of nodes) {
+    const names = present.filter((session) => session.node === host.name).sort((a, b) => a.name.localeCompare(b.name)).map(createName);
+    const nobody = createElement("small", "", host.cutOff !== node.cutOff && !host.hasEnded ? "hidden by the cut" : "nobody");
+    view.append(withTone(host.color, createElement("p", "sessions", createElement("small", "", `on ${host.name}`), ...(names.length ? names : [nobody]))));
+  }
+  return view;
 }
 
-function leaveRoom() {
-  room?.leave();
-  room = null;
-}
-
-function showPresent(present) {
-  setChildren("present", present.map(({ key, sessions }) => {
-    const { name, colour } = sessions[0];
-    const face = createElement("span", "face", name.split(" ", 2).map((word) => [...word][0]).join(""));
-    face.ariaHidden = "true";
-    face.style.backgroundColor = colour;
-    const where = createElement("small", "", `${key === tab ? "you, " : ""}on ${sessions.map((session) => session.node).join(" and ")}`);
-    return createElement("li", "", face, createElement("span", "", createElement("bdi", "", name), where));
-  }));
+function createName(session) {
+  return session.tab === tab ? withTone(session.colour, createElement("bdi", "you", "You")) : createElement("bdi", "", session.name);
 }
 
 function loadOrCreateGuest() {
@@ -46,7 +62,7 @@ function loadOrCreateGuest() {
   const pick = (list) => list[Math.floor(Math.random() * list.length)];
   const first = pick(["Brave", "Calm", "Clever", "Eager", "Gentle", "Happy", "Keen", "Lucky", "Nimble", "Quiet", "Swift", "Witty"]);
   const last = pick(["Badger", "Crane", "Dolphin", "Falcon", "Fox", "Heron", "Lynx", "Marten", "Otter", "Owl", "Panda", "Wren"]);
-  const colour = pick(["#4f46e5", "#0f766e", "#b45309", "#be185d", "#1d4ed8", "#7e22ce", "#15803d", "#b91c1c", "#0e7490"]);
+  const colour = pick(["#4f46e5", "#0f766e", "#be185d", "#1d4ed8", "#7e22ce", "#15803d", "#0e7490"]);
   const guest = { name: `${first} ${last}`, colour };
   try {
     sessionStorage.setItem("guest", JSON.stringify(guest));
@@ -64,5 +80,3 @@ function loadGuest() {
     return null;
   }
 }
-
-document.addEventListener("visibilitychange", () => document.hidden && leaveRoom());

@@ -4,26 +4,45 @@ import { write } from "./replicas.js";
 import { control, launcher } from "./sources.js";
 
 const STEP_TIMEOUT_MILLIS = 90000;
-const READING_MILLIS = 3500;
+const READING_MILLIS = 5000;
+const STEPS_WITH_PARTITION = 11;
+const STEPS_WITHOUT_PARTITION = 6;
 const RESTORE_ATTEMPTS = 3;
 
 /**
  * Plays the tour until it ends or `signal` is aborted. `current` returns the latest model, with the panels' results.
  * If a step fails, the tour undoes its faults before it throws. After an abort, the cluster is left to the visitor.
  */
-export async function playTour(current, say, signal) {
+export async function playTour(current, narrate, showProgress, signal) {
+  const steps = launcher.canCut ? STEPS_WITH_PARTITION : STEPS_WITHOUT_PARTITION;
+  let step = 0;
+  const showWaiting = (waiting) => showProgress({ step, steps, waiting });
+  const say = (panel, sentence) => {
+    step++;
+    showWaiting("");
+    narrate(panel, sentence);
+  };
   const sleep = async (millis) => {
     await new Promise((resolve) => setTimeout(resolve, millis));
     signal.throwIfAborted();
   };
-  const until = async (condition) => {
-    const deadline = Date.now() + STEP_TIMEOUT_MILLIS;
-    do {
+  /** Waits for a condition, and for at least `minMillis`, so that the visitor can read the step. */
+  const until = async (goal, condition, minMillis = 0) => {
+    const startMillis = Date.now();
+    for (;;) {
       await sleep(300);
-      if (Date.now() > deadline) {
-        throw new Error("The tour has stopped, because the cluster did not reach the next step.");
+      const millis = Date.now() - startMillis;
+      if (condition(current())) {
+        if (millis >= minMillis) {
+          return showWaiting("");
+        }
+        showWaiting(`Continues in ${Math.ceil((minMillis - millis) / 1000)} s`);
+      } else if (millis > STEP_TIMEOUT_MILLIS) {
+        throw new Error(`The tour has stopped, because it waited too long for ${goal}.`);
+      } else {
+        showWaiting(`Waiting for ${goal} (${Math.floor(millis / 1000)} s)`);
       }
-    } while (!condition(current()));
+    }
   };
   const find = (name) => current().nodes.find((node) => node.name === name);
   const alive = () => current().nodes.filter((node) => !node.hasEnded);
@@ -32,45 +51,58 @@ export async function playTour(current, say, signal) {
     await playSteps(tools);
   } catch (failure) {
     signal.throwIfAborted();
-    say("", "A step has failed, so the tour restores the network and the nodes.");
+    narrate("", "A step has failed, so the tour restores the network and the nodes.");
     await restoreAfterFailure(tools);
     throw failure;
   }
 }
 
 async function playSteps(tools) {
-  const { current, alive, find, say, sleep, until } = tools;
-  const isSettled = ({ orphans }) => alive().length >= 3 && alive().every((node) => node.hasLease && !node.status) && orphans === 0;
+  const { current, alive, find, say, until } = tools;
+  const isSettled = ({ orphans, visitsOwner }) => visitsOwner && alive().length >= 3 && alive().every((node) => node.hasLease && !node.status) && orphans === 0;
 
-  say("membership", "Each node probes another five times a second. The green arc is its lease, which a majority keeps renewing.");
+  say("counter", "Simulated visitors keep clicking on all nodes. One counter, Visits, stores each click before it replies.");
   await restore(tools, current().isCut);
-  await sleep(READING_MILLIS);
-  await until(isSettled);
+  await until("three healthy nodes", isSettled, READING_MILLIS);
+  say("presence", "Each visitor is connected to one node, and so are you. The nodes share their lists, so each of them sees everyone.");
+  await until("three healthy nodes", isSettled, READING_MILLIS);
 
-  const [near, far] = [alive()[0].name, alive().at(-1).name];
+  const near = current().visitsOwner;
+  const far = alive().findLast((node) => node.name !== near).name;
   if (launcher.canCut) {
     await playPartition(near, far, tools);
   } else {
-    say("sharding", `This machine cannot cut the network, so the tour skips the partition. ${far} stops, and joins again.`);
+    say("presence", `This machine cannot cut the network, so the tour skips the partition. ${far} stops, and its visitors reconnect to the others.`);
     await control(`stop/${far}`);
-    await until(() => !find(far) || find(far).hasEnded);
+    await until(`${far} to stop`, () => !find(far) || find(far).hasEnded, READING_MILLIS);
     await control("add");
   }
+  say("sharding", `${far} restarts and joins as a new member. It takes over its share of the shards, and visitors connect to it again.`);
+  await until(`${far} to start`, () => find(far)?.hasLease);
   const shareOf = ({ name }) => current().sharesByName.get(name) ?? 0;
-  await until((model) => isSettled(model) && Math.max(...alive().map(shareOf)) - Math.min(...alive().map(shareOf)) <= 1);
-  say("sharding", `${current().moved} shards moved to ${far}, and all others stayed. Next, ${near} is killed with kill -9.`);
-  await sleep(READING_MILLIS);
-  await control(`kill/${near}`);
-  await until(({ orphans, sharesByName }) => orphans === 0 && !sharesByName.has(near));
-  say("sharding", `The ${current().moved} shards of ${near} have new owners, and a replacement is starting. Now it is your turn.`);
+  await until("the shards to move", (model) => isSettled(model) && Math.max(...alive().map(shareOf)) - Math.min(...alive().map(shareOf)) <= 1, READING_MILLIS);
+  await playKill(tools);
+}
+
+async function playKill({ current, say, sleep, until }) {
+  say("counter", "Next, kill -9 ends the node that runs Visits, while the visitors keep clicking.");
+  await until("Visits to have an owner", ({ visitsOwner }) => visitsOwner, READING_MILLIS);
+  const victim = current().visitsOwner;
+  await control(`kill/${victim}`);
+  const hasMoved = ({ orphans, visitsOwner }) => orphans === 0 && visitsOwner && visitsOwner !== victim;
+  await until("Visits to move", hasMoved);
+  const { sent } = launcher.visits; // Only a click that the new owner has counted can reveal a loss.
+  await until("new clicks to be counted", (model) => hasMoved(model) && launcher.visits.acknowledged > sent);
+  const { acknowledged, lost } = launcher.visits;
+  say("counter", `Visits moved from ${victim} to ${current().visitsOwner} and lost ${lost || "none"} of ${acknowledged} acknowledged clicks. Now it is your turn.`);
   await control("add");
+  await sleep(READING_MILLIS);
 }
 
 async function playPartition(near, far, { alive, find, say, sleep, until }) {
   await control(`cut/${far}`);
   say("membership", `${far} is cut off. Its probes go unanswered, the others’ suspicion rises, and its lease runs down.`);
-  await until(() => !find(far).hasLease);
-  await sleep(READING_MILLIS / 2);
+  await until(`the lease of ${far} to run out`, () => !find(far).hasLease, READING_MILLIS);
 
   say("replicated-data", "Both sides still accept writes to replicated data, so the copies diverge.");
   const has = (name, fruit) => find(name).reading.state.fruit.includes(fruit);
@@ -83,21 +115,24 @@ async function playPartition(near, far, { alive, find, say, sleep, until }) {
     [far, "weather/rain"],
   ];
   for (const [name, path] of writes) {
-    await sleep(450);
+    await sleep(400);
     await write(name, path);
   }
-  await sleep(READING_MILLIS / 2);
 
-  say("split-brain", `Only the majority, ${listNames(alive().filter((node) => !node.cutOff))}, keeps its leases and runs entities. The resolver is about to decide.`);
-  await until(({ orphans }) => find(far).hasEnded && orphans === 0);
-  say("split-brain", `The majority removed ${far} and took over its shards. ${far} handed over its writes through the store, and exited.`);
+  const majority = listNames(alive().filter((node) => !node.cutOff));
+  const sees = (name, host) => find(name).reading.state.present.some((session) => session.node === host);
+  await until("each side to miss the other", () => find(far).hasEnded || (!sees(near, far) && !sees(far, near)));
+  say("presence", `Each side sees only its own visitors. Visits keeps counting for ${majority}, while the clicks on ${far} wait.`);
+  await until("Visits to have an owner", ({ visitsOwner }) => visitsOwner, 1.5 * READING_MILLIS);
+  say("split-brain", `Only the majority keeps its leases, so Visits never runs twice. A node that stays cut off is removed.`);
+  await until(`${far} to be removed`, ({ orphans }) => find(far).hasEnded && orphans === 0, READING_MILLIS);
+
+  say("presence", `The majority removed ${far}. Its visitors reconnect to ${majority} and repeat their waiting clicks, which count once.`);
   await control("heal");
-  await sleep(1.5 * READING_MILLIS);
-  await until(({ isMerged }) => isMerged && has(near, "apple") === wantsApple && has(near, "plum") === wantsPlum && find(near).reading.state.weather === "rain");
-  say("replicated-data", "Merged: every click counts, the set has both changes, and the register has the later write.");
-  await sleep(1.5 * READING_MILLIS);
-
-  say("sharding", `The network is back. ${far} restarts, joins as a new member, and takes over its share of the ring.`);
+  const hasAllWrites = () => has(near, "apple") === wantsApple && has(near, "plum") === wantsPlum && find(near).reading.state.weather === "rain";
+  await until("the copies to merge", ({ isMerged }) => isMerged && hasAllWrites(), READING_MILLIS);
+  say("replicated-data", `Merged: every click counts, the set has both changes, and the register has the later write.`);
+  await until("the copies to merge", hasAllWrites, READING_MILLIS);
 }
 
 /** A control that got no reply may have taken effect, and on a busy machine the repairs can time out too. */
@@ -122,6 +157,6 @@ async function restore({ current, alive, until }, mayBeCut) {
   }
   for (let count = current().nodes.filter((node) => !["killed", "stopped", "stopping"].includes(node.state)).length; count < 3; count++) {
     await control("add");
-    await until(() => alive().some((node) => node.state === "running")); // The others need a seed.
+    await until("a node to start", () => alive().some((node) => node.state === "running")); // The others need a seed.
   }
 }

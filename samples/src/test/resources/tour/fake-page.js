@@ -45,4 +45,5 @@ export const current = () => ({
   isCut: nodes.some((node) => node.cutOff),
   orphans: isStuck ? 1 : 0,
   sharesByName: new Map(),
+  visitsOwner: nodes.find((node) => !node.hasEnded).name,
 });

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class DemoBrowserIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Pattern BOT = Pattern.compile("^Bot ");
 
     @RegisterExtension
     static final Chromium CHROMIUM = new Chromium();
@@ -51,8 +53,9 @@ class DemoBrowserIT {
 
     @Test
     void the_ring_follows_a_kill_a_join_and_a_stop() throws Exception {
-        Page second = CHROMIUM.open(demo.process("n2").addresses().orElseThrow().page());
-        assertThat(page.locator("#present li")).hasCount(2);
+        Page second = page.waitForPopup(() -> page.locator("#another-window").click());
+        assertThat(second.locator("#views bdi.you")).hasCount(3);
+        assertThat(visitorsSeenBy("n2")).hasCount(2);
         assertThat(second.locator("#controls")).isHidden();
         assertThat(page.locator("#ring-note")).containsText(BackgroundLoad.ENTITIES + 1 + " entities");
         page.waitForCondition(() -> page.locator(".probe.ack").count() > 0);
@@ -69,7 +72,7 @@ class DemoBrowserIT {
         awaitBalancedRing("n2", "n3");
         assertThat(page.locator(".ring .figure")).hasText("" + Collections.frequency(before, "n1"));
         assertThat(countChanges(before, ownersAccordingTo("n2"))).isEqualTo(Collections.frequency(before, "n1"));
-        assertThat(page.locator("#present li")).hasCount(2);
+        assertThat(visitorsSeenBy("n2")).hasCount(2);
         assertThat(page.locator("#visits-foot")).hasText(Pattern.compile("Lives on n[23]"));
         press("Add a visit");
         assertThat(page.locator("#visits")).hasText("2");
@@ -160,6 +163,7 @@ class DemoBrowserIT {
         assertThat(page.evaluate("getComputedStyle(document.body).backgroundColor"))
                 .isNotEqualTo(light);
         assertThat(button("Resume n2")).isFocused();
+        assertThat(page.locator("button").all()).allMatch(button -> button.boundingBox().height >= 44);
         screenshot("paused-phone");
         long pausedPid = demo.process("n2").pid();
 
@@ -171,12 +175,36 @@ class DemoBrowserIT {
     }
 
     @Test
-    void the_tour_plays_to_its_end() throws Exception {
+    void the_tour_splits_presence_and_moves_the_counter_without_losing_a_click() throws Exception {
+        demo.visitors.start();
+        List<String> names = List.of("n1", "n2", "n3");
+        names.forEach(name -> assertThat(visitorsSeenBy(name)).hasCount(7));
+
         press("Play the tour");
 
+        assertThat(page.locator("#narration")).containsText("Each side sees only its own visitors");
+        assertThat(page.locator("#step")).hasText("Step 5 of 11");
+        assertThat(page.locator("#views .beyond-cut bdi")).hasText(new Pattern[] {BOT, BOT});
+        assertThat(page.locator("#views .beyond-cut")).containsText("Waits at");
+        assertThat(page.locator("#views li:not(.beyond-cut) h3")).containsText(new String[] {"sees 5", "sees 5"});
+        assertThat(page.locator(".owners")).containsText("(no lease)");
+
+        assertThat(page.locator("#waiting")).containsText(Pattern.compile("Waiting for n. to be removed"));
         assertThat(page.locator("#narration")).containsText("Merged: every click counts");
-        assertThat(stateOf("n2").clicks()).isEqualTo(5);
-        assertThat(page.locator("#narration")).containsText("Now it is your turn");
+        assertThat(stateOf("n1").clicks()).isEqualTo(5);
+        assertThat(page.locator("#narration")).containsText("kill -9 ends the node");
+        DemoNodeProcess victim = demo.cluster.findVisitsOwner().orElseThrow();
+        assertThat(page.locator("#narration"))
+                .containsText(Pattern.compile("Visits moved from " + victim.name() + " to n. and lost none"));
+        assertThat(page.locator("#step")).hasText("Step 11 of 11");
+        assertThat(victim.isAlive()).isFalse();
+        String survivor = victim.name().equals("n1") ? "n2" : "n1";
+        assertThat(visitorsSeenBy(survivor)).hasCount(7);
+        demo.visitors.stopNewClicks();
+        await().atMost(PATIENCE).until(demo.visitors::tally, tally -> tally.acknowledged() == tally.sent());
+        long clicks = demo.visitors.tally().acknowledged();
+        assertThat(demo.cluster.client(demo.process(survivor)).fetchVisits()).contains(clicks);
+        assertThat(page.locator("#visits")).hasText(String.format(Locale.ENGLISH, "%,d", clicks));
         assertThat(button("Play the tour")).isVisible();
         assertThat(page.locator("#failure")).isEmpty();
         assertThat(CHROMIUM.complaints()).isEmpty();
@@ -228,6 +256,10 @@ class DemoBrowserIT {
 
     private DemoState stateOf(String name) throws InterruptedException {
         return demo.cluster.client(demo.process(name)).fetchState().orElseThrow();
+    }
+
+    private Locator visitorsSeenBy(String name) {
+        return page.locator("#views [data-key=" + name + "] bdi");
     }
 
     private Locator status(String name) {

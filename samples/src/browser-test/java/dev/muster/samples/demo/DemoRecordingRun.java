@@ -23,15 +23,18 @@ class DemoRecordingRun {
         WorkDirectory.deleteRecursively(FRAMES);
         Files.createDirectories(FRAMES);
         try (RunningDemo demo = new RunningDemo(folder)) {
+            demo.visitors.start();
             Page page = CHROMIUM.open(demo.page());
-            page.setViewportSize(1200, 830);
+            page.setViewportSize(1380, 1010);
             assertThat(page.locator("#ring-note")).containsText(BackgroundLoad.ENTITIES + 1 + " entities");
             page.locator("#tour").click();
             page.mouse().move(0, 0);
             long startNanos = System.nanoTime();
             for (long millis = 0; !page.locator("#tour").textContent().startsWith("Play"); ) {
-                page.screenshot(
-                        new Page.ScreenshotOptions().setPath(FRAMES.resolve(String.format("%07d.png", millis))));
+                if (!page.locator("#waiting").textContent().contains("to start")) { // Skips the start of a JVM.
+                    page.screenshot(
+                            new Page.ScreenshotOptions().setPath(FRAMES.resolve(String.format("%07d.png", millis))));
+                }
                 page.waitForTimeout(
                         (double) Math.max(1, millis + FRAME_MILLIS - (System.nanoTime() - startNanos) / 1_000_000));
                 millis = (System.nanoTime() - startNanos) / 1_000_000;

@@ -163,7 +163,8 @@ class WatchBrowserIT {
                 assertThat(page.locator("#nodes a[href]")).hasText(replacement.name());
                 addVisitAndExpectOnPage(cluster.client(other), page);
                 assertThat(page.locator("#visits-foot")).hasAttribute("data-state", "settled");
-                assertThat(page.locator("#present li")).hasCount(1);
+                assertThat(page.locator("#views li:has(bdi)").first().locator("bdi"))
+                        .hasCount(1);
                 page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target", "demo-proxy.png")));
             }
         }

@@ -10,7 +10,7 @@ import java.util.List;
 
 /**
  * Serves the demo page with its {@link DemoControls} on loopback. It runs in the launcher, so the page outlives every
- * node. The page reads all its measurements from the nodes themselves.
+ * node. The page reads its measurements of the cluster from the nodes themselves.
  */
 final class ControlServer {
     /** The files that draw the cluster and the ring. A node serves them as part of its console. */
@@ -23,11 +23,11 @@ final class ControlServer {
 
     private ControlServer() {}
 
-    static WebServer start(DemoControls controls) throws IOException {
+    static WebServer start(DemoControls controls, SimulatedVisitors visitors) throws IOException {
         Routes routes = new Routes();
         DemoPages.registerFiles(routes);
         CONSOLE_FILES.forEach(file -> routes.resource("/console/" + file, "dev/muster/runtime/console/" + file));
-        routes.get("/control", request -> WebResponse.json(DemoState.toJson(controls.view())));
+        routes.get("/control", request -> WebResponse.json(DemoState.toJson(controls.view(visitors.tally()))));
         routes.post("/control/add", guarded(request -> controls.addNode()));
         routes.post("/control/heal", guarded(request -> controls.heal()));
         routes.post("/control/kill/{node}", guarded(request -> controls.kill(request.parameter("node"))));

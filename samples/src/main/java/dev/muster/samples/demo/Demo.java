@@ -97,8 +97,10 @@ public final class Demo {
     }
 
     private int runInteractively() throws IOException, InterruptedException {
+        SimulatedVisitors visitors = new SimulatedVisitors(cluster);
+        visitors.start();
         OUT.println();
-        OUT.println("  open " + ControlServer.start(controls).address());
+        OUT.println("  open " + ControlServer.start(controls, visitors).address());
         OUT.println("  the token for the nodes' consoles is in " + cluster.tokenFile());
         OUT.println("  keys: k kill -9 the owner of visits, s start a node, p partition, h heal, q quit");
 
@@ -109,6 +111,7 @@ public final class Demo {
             }
             onKey(key);
         }
+        visitors.close();
         OUT.println("  stopping all nodes");
         return 0;
     }

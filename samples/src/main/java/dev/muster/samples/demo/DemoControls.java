@@ -33,8 +33,8 @@ final class DemoControls {
     private final DemoCluster cluster;
     private final PrintStream out;
 
-    /** The processes, which the page receives as JSON. */
-    record View(List<ProcessView> nodes, int graceSeconds, boolean canCut) {}
+    /** The processes and the bots' clicks, which the page receives as JSON. */
+    record View(List<ProcessView> nodes, int graceSeconds, boolean canCut, VisitLedger.Tally visits) {}
 
     /** One process. Its node id, cluster address and page are empty unless it has come up. */
     record ProcessView(String name, String state, long pid, String run, String address, String web, boolean cutOff) {}
@@ -46,11 +46,12 @@ final class DemoControls {
         cluster.liveNodes().forEach(this::supervise);
     }
 
-    View view() {
+    View view(VisitLedger.Tally visits) {
         return new View(
                 cluster.allNodes().stream().sorted(BY_NUMBER).map(this::toView).toList(),
                 GRACE_SECONDS,
-                cluster.network().unavailableReason().isEmpty());
+                cluster.network().unavailableReason().isEmpty(),
+                visits);
     }
 
     private ProcessView toView(DemoNodeProcess node) {

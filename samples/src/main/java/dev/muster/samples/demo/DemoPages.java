@@ -25,6 +25,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -60,6 +61,7 @@ final class DemoPages implements AutoCloseable {
             "split-brain.js",
             "replicas.js",
             "presence.js",
+            "visits.js",
             "tour.js",
             "favicon.svg");
 
@@ -74,6 +76,9 @@ final class DemoPages implements AutoCloseable {
     private final VisitsWatcher visits;
     private final VisitsOwner visitsOwner;
     private final BackgroundLoad load;
+    /** Only a visible page polls the state, and only then does the ring need entities to show. */
+    private final AtomicBoolean wasPolled = new AtomicBoolean();
+
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "demo-ticks");
         thread.setDaemon(true);
@@ -105,7 +110,10 @@ final class DemoPages implements AutoCloseable {
     void registerRoutes(Routes routes) {
         registerFiles(routes);
         routes.get("/control", request -> WebResponse.noContent()); // Only the launcher has controls.
-        routes.get("/api/state", request -> WebResponse.json(DemoState.toJson(currentState())));
+        routes.get("/api/state", request -> {
+            wasPolled.set(true);
+            return WebResponse.json(DemoState.toJson(currentState()));
+        });
         routes.get("/api/visits", request -> askVisitsCounter(request, new Counter.Get()));
         routes.post("/api/visits", request -> askVisitsCounter(request, new Counter.Add(1)));
         routes.post("/api/clicks", request -> incrementClicks());
@@ -136,7 +144,7 @@ final class DemoPages implements AutoCloseable {
 
     private void tick() {
         visitsOwner.lookUp();
-        if (!room.list().isEmpty()) {
+        if (wasPolled.getAndSet(false) && !room.list().isEmpty()) {
             load.tick();
         }
     }

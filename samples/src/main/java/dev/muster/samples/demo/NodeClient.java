@@ -12,6 +12,9 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 /** An HTTP client for the page of one node. It sends the same requests as a browser. Thread safe. */
 final class NodeClient {
@@ -69,6 +72,25 @@ final class NodeClient {
         String query = "?colour=%234f46e5&name=" + URLEncoder.encode(name, StandardCharsets.UTF_8);
         return http.send(newRequest("/api/room" + query).build(), BodyHandlers.ofInputStream())
                 .body();
+    }
+
+    /** Joins the room like a browser tab. The future completes when the session ends, and canceling it leaves. */
+    Future<?> holdSession(String name, String tab) {
+        URI room = page.resolve("/api/room?tab=" + tab + "&name=" + URLEncoder.encode(name, StandardCharsets.UTF_8));
+        return http.sendAsync(HttpRequest.newBuilder(room).build(), BodyHandlers.discarding());
+    }
+
+    /** Adds one visit for an idempotency key. The result is the new total, or empty without an acknowledgment. */
+    CompletableFuture<OptionalLong> addVisit(String key) {
+        HttpRequest request = newRequest("/api/visits?key=" + key)
+                .POST(HttpRequest.BodyPublishers.noBody())
+                .build();
+        return http.sendAsync(request, BodyHandlers.ofString())
+                .thenApply(response -> response.statusCode() == 200
+                        ? OptionalLong.of(DemoState.fromJson(response.body(), DemoState.Total.class)
+                                .total())
+                        : OptionalLong.empty())
+                .exceptionally(failure -> OptionalLong.empty());
     }
 
     private Optional<String> get(String path) throws InterruptedException {

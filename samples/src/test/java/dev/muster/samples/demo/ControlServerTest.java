@@ -29,7 +29,9 @@ class ControlServerTest {
     @BeforeEach
     void start(@TempDir Path folder) throws Exception {
         DemoCluster cluster = new DemoCluster(folder, DemoNetwork.plainLoopback("it has no wires"), DemoStore.FILE);
-        server = ControlServer.start(new DemoControls(cluster, new PrintStream(printed, true, StandardCharsets.UTF_8)));
+        server = ControlServer.start(
+                new DemoControls(cluster, new PrintStream(printed, true, StandardCharsets.UTF_8)),
+                new SimulatedVisitors(cluster));
     }
 
     @AfterEach
