@@ -1,10 +1,13 @@
 package dev.muster.runtime.web;
 
+import dev.muster.crdt.NotCaughtUp;
+import dev.muster.crdt.RightsNotReceived;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.InvalidPageToken;
 import dev.muster.runtime.ViewUnavailable;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.foundation.json.FailureProblem;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -29,6 +32,7 @@ record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier ha
      *     effect, and status 503 would invite a proxy to repeat it
      */
     WebResponse of(Throwable thrown, WebRequest request, boolean hadNodeStopped) {
+        boolean isKeyed = ((RequestHeaders) request.headers()).hasReadKey();
         if (thrown instanceof HttpProblem problem) {
             return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));
         } else if (thrown instanceof IllegalArgumentException) {
@@ -42,15 +46,33 @@ record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier ha
             return WebResponse.problem(503, "the list is temporarily unavailable")
                     .with("Retry-After", "1");
         } else if (FailureProblem.unwrap(thrown) instanceof EntityException failure) {
-            FailureProblem problem = FailureProblem.of(failure, FailureProblem.Place.ROUTE, rejectionStatuses);
+            FailureProblem problem = FailureProblem.of(
+                    failure,
+                    isKeyed ? FailureProblem.Place.KEYED_ROUTE : FailureProblem.Place.ROUTE,
+                    rejectionStatuses);
             if (problem.status() != 500) {
+                if (problem.status() > 500 && failure.reason() != FailureReason.OVERLOADED) {
+                    LOG.warn(
+                            "The handler for [{}] [{}] failed, and its client may retry: [{}]",
+                            request.method(),
+                            request.path(),
+                            failure.toString());
+                }
                 return toResponse(problem);
             }
+        } else if (isKeyed && isReplicaBehind(FailureProblem.unwrap(thrown))) {
+            return WebResponse.problem(503, "the data is temporarily unavailable")
+                    .with("Retry-After", "1");
         }
         LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), thrown);
         return hadNodeStopped
                 ? WebResponse.problem(503, "this node has stopped").with("Retry-After", "1")
                 : WebResponse.problem(500, "the request failed; see the node's log for the cause");
+    }
+
+    /** {@code LevelNotReached} is left out, because its update has been applied and no key keeps it from repeating. */
+    private static boolean isReplicaBehind(Throwable failure) {
+        return failure instanceof RightsNotReceived || (failure instanceof NotCaughtUp behind && !behind.isLost());
     }
 
     /** No outcome is stated, because the handler may have changed something before the ask that failed. */

@@ -29,6 +29,10 @@ final class RequestHeaders extends AbstractMap<String, String> {
         return age == null ? Instant.now() : RetryAge.toFirstTried(age, receivedAt);
     }
 
+    boolean hasReadKey() {
+        return wasKeyRead && containsKey(KEY);
+    }
+
     boolean hasUnreadKey() {
         return !wasKeyRead && containsKey(KEY);
     }

@@ -3,10 +3,14 @@ package dev.muster.runtime.web;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.foundation.subscription.SubscriptionFailures;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
@@ -38,5 +42,41 @@ class ErrorResponsesTest {
                         .of(thrown, REQUEST, false)
                         .status())
                 .isEqualTo(404);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_temporary_failure_invites_a_retry_once_the_handler_has_read_the_key(FailureReason reason) {
+        EntityException failure = reason == FailureReason.TIMEOUT
+                ? timeout()
+                : EntityException.of(reason, RequestOutcome.UNKNOWN, "secret");
+        WebRequest request = post(Map.of("Idempotency-Key", "k"));
+        assertThat(request.header("Idempotency-Key")).isPresent();
+
+        WebResponse response = ErrorResponses.WITHOUT_NODE.of(failure, request, false);
+
+        assertThat(response.status())
+                .isIn(SubscriptionFailures.isTemporary(failure) ? List.of(503, 504) : List.of(500));
+        assertThat(new String(response.body(), UTF_8)).doesNotContain("secret");
+    }
+
+    @Test
+    void a_timeout_is_final_if_the_key_is_missing_or_unread() {
+        WebRequest missing = post(Map.of());
+        assertThat(missing.header("Idempotency-Key")).isEmpty();
+
+        assertThat(List.of(missing, post(Map.of("Idempotency-Key", "k"))))
+                .extracting(request -> ErrorResponses.WITHOUT_NODE
+                        .of(timeout(), request, false)
+                        .status())
+                .containsOnly(500);
+    }
+
+    private static WebRequest post(Map<String, String> headers) {
+        return new WebRequest("POST", "/", Map.of(), Map.of(), "", headers);
+    }
+
+    private static AskTimeout timeout() {
+        return new AskTimeout(new AskTimeout.Circumstances("secret", "Add", Duration.ZERO, "1", null, ""));
     }
 }

@@ -41,7 +41,23 @@ public record FailureProblem(
                         FailureReason.WRITE_FAILED, 502,
                         FailureReason.OVERLOADED, 503),
                 null),
-        ROUTE(Map.of(FailureReason.OVERLOADED, 503), 500);
+        ROUTE(Map.of(FailureReason.OVERLOADED, 503), 500),
+        /** A route whose handler has read the idempotency key, so that the client may retry every temporary failure. */
+        KEYED_ROUTE(
+                Map.of(
+                        FailureReason.OVERLOADED,
+                        503,
+                        FailureReason.UNAVAILABLE,
+                        503,
+                        FailureReason.OVERTAKEN,
+                        503,
+                        FailureReason.KEY_FROM_THE_FUTURE,
+                        503,
+                        FailureReason.WRITE_FAILED,
+                        503,
+                        FailureReason.TIMEOUT,
+                        504),
+                500);
 
         @SuppressWarnings("ImmutableEnumChecker") // It comes from Map.of.
         private final Map<FailureReason, Integer> differences;
