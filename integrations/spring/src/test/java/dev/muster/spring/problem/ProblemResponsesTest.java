@@ -3,6 +3,7 @@ package dev.muster.spring.problem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.web.ServerSentEvents;
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
@@ -18,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,6 +39,9 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.server.ResponseStatusException;
@@ -132,6 +137,24 @@ class ProblemResponsesTest {
             assertThat(get("/translated").statusCode()).isEqualTo(404);
         }
 
+        @ParameterizedTest
+        @ValueSource(strings = {"/keyed", "/ignoring/a"})
+        void a_timeout_invites_a_retry_only_if_the_controller_takes_the_key(String path) throws Exception {
+            URI uri =
+                    URI.create("http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + path);
+
+            HttpResponse<String> response = client.send(
+                    HttpRequest.newBuilder(uri)
+                            .header("Idempotency-Key", "k")
+                            .POST(HttpRequest.BodyPublishers.noBody())
+                            .build(),
+                    HttpResponse.BodyHandlers.ofString());
+
+            assertThat(response.statusCode()).isEqualTo(504);
+            assertThat(response.headers().firstValue("Muster-Key-Ignored").isEmpty())
+                    .isEqualTo(path.equals("/keyed"));
+        }
+
         private HttpResponse<String> get(String path) throws Exception {
             return get(path, "*/*");
         }
@@ -203,6 +226,17 @@ class ProblemResponsesTest {
         @GetMapping("/overloaded")
         String overloaded() {
             throw new Overloaded("1000 asks are waiting");
+        }
+
+        @PostMapping("/keyed")
+        CompletionStage<String> keyed(@RequestHeader("Idempotency-Key") String key) {
+            return ignoring(key);
+        }
+
+        @PostMapping("/ignoring/{id}")
+        CompletionStage<String> ignoring(@PathVariable("id") String id) {
+            return CompletableFuture.failedStage(
+                    new AskTimeout(new AskTimeout.Circumstances(id, "Book", Duration.ZERO, "1", null, "")));
         }
 
         @GetMapping("/coded")
