@@ -89,7 +89,7 @@ class ShardingLayersTest {
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
             runtime.kit:            classfile testkit.simulation foundation.request.SuspendedSenders
-            runtime.node:           limit.RateLimitStats foundation.codec.ShardingStats
+            runtime.node:           limit.RateLimitStats foundation.codec.ShardingStats workflow.UndoneWorkflows
             runtime.overload:       foundation.codec.ShardingStats
             runtime.schedule:       core.delivery.Recurrence foundation.codec foundation.request testkit.simulation
             runtime.schedule:       core.behavior.OutboxController spi.WorkflowStart

@@ -24,6 +24,7 @@ import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.workflow.StuckWorkflows;
+import dev.muster.sharding.workflow.UndoneWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
 import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.time.Instant;
@@ -96,6 +97,11 @@ final class ReleaseHost<E extends Entity<E>> {
             @Override
             public StuckWorkflows stuckWorkflows() {
                 return new StuckWorkflows();
+            }
+
+            @Override
+            public UndoneWorkflows undoneWorkflows() {
+                return new UndoneWorkflows();
             }
 
             @Override

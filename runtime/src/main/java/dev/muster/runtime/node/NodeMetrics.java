@@ -25,6 +25,7 @@ import dev.muster.sharding.cluster.placement.ShardMoveStats;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.limit.RateLimitStats;
+import dev.muster.sharding.workflow.UndoneWorkflows;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
 import java.nio.file.Files;
@@ -77,10 +78,10 @@ public final class NodeMetrics {
                 "Outbox messages of the entities on this node that have not been answered yet.",
                 node.sharding().unansweredMessages());
         add(
-                "muster_workflows_stuck",
-                "Workflows on this node that keep retrying and may need an operator.",
-                "type",
-                node.sharding().stuckWorkflows());
+                "muster_entity_unhandled_rejections_total",
+                "Rejections that neither a caller nor an onRejected handler has received.",
+                ShardingStats.of(node.system()).unhandledRejections.sum());
+        addWorkflowMetrics();
         addRateLimitMetrics(RateLimitStats.of(node.system()));
 
         addJournalMetrics(JournalMetrics.of(node.system()));
@@ -104,6 +105,20 @@ public final class NodeMetrics {
                 "How long the node took to start; 0 until it is up.",
                 toSeconds(components.startDuration().getNow(Duration.ZERO)));
         return List.copyOf(metrics.metrics());
+    }
+
+    private void addWorkflowMetrics() {
+        SortedMap<String, Integer> stuck = node.sharding().stuckWorkflows();
+        add(
+                "muster_workflows_stuck",
+                "Workflows on this node that keep retrying and may need an operator.",
+                "type",
+                stuck);
+        SortedMap<String, Long> undone = new TreeMap<>();
+        stuck.keySet()
+                .forEach(type ->
+                        undone.put(type, UndoneWorkflows.of(node.system()).countOf(type)));
+        add("muster_workflows_failed_total", "Workflows that were undone because a step failed.", "type", undone);
     }
 
     private void addNodeMetrics() {

@@ -9,7 +9,6 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
@@ -294,8 +293,8 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
             openAsks.incrementAndGet();
             Object unused = receiver.ask(job.request(), MAX_ASK_TIMEOUT).whenComplete((reply, failure) -> {
                 openAsks.decrementAndGet();
-                if (failure instanceof RequestRejected rejected) {
-                    reports.onRejected(name, occurrence, rejected);
+                if (failure != null) {
+                    reports.onRequestFailed(name, occurrence, failure);
                 }
             });
         });

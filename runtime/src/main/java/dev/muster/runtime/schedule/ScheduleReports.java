@@ -16,6 +16,7 @@ final class ScheduleReports {
     private final Map<String, Long> failedFunctions = new ConcurrentHashMap<>();
     private final Map<String, Long> finishedWorkflows = new ConcurrentHashMap<>();
     private final Map<String, Long> mergedRequests = new ConcurrentHashMap<>();
+    private final Map<String, Long> failedRequests = new ConcurrentHashMap<>();
     private final Set<String> suspended = ConcurrentHashMap.newKeySet();
 
     /** Starts the counters of a schedule at zero, so that their first increase is visible. */
@@ -23,6 +24,7 @@ final class ScheduleReports {
         failedFunctions.put(schedule, 0L);
         finishedWorkflows.put(schedule, 0L);
         mergedRequests.put(schedule, 0L);
+        failedRequests.put(schedule, 0L);
     }
 
     void onFunctionFailed(String schedule, Instant occurrence, Throwable cause) {
@@ -59,12 +61,14 @@ final class ScheduleReports {
                 occurrence);
     }
 
-    void onRejected(String schedule, Instant occurrence, RequestRejected rejection) {
+    void onRequestFailed(String schedule, Instant occurrence, Throwable failure) {
+        failedRequests.merge(schedule, 1L, Long::sum);
         LOG.warn(
-                "The request of the schedule [{}] for {} was rejected, and is not sent again: [{}]",
+                "The request of the schedule [{}] for {} {}, and is not sent again: [{}]",
                 schedule,
                 occurrence,
-                rejection.getMessage());
+                failure instanceof RequestRejected ? "was rejected" : "has failed",
+                failure.getMessage());
     }
 
     void onOccurrencesMerged(String schedule) {
@@ -102,5 +106,10 @@ final class ScheduleReports {
                 "Requests that stood for several occurrences, after an outage or to avoid a backlog.",
                 "schedule",
                 mergedRequests);
+        metrics.add(
+                "muster_schedule_failed_requests_total",
+                "Failed requests of a schedule without a backlog to an entity that stores nothing.",
+                "schedule",
+                failedRequests);
     }
 }

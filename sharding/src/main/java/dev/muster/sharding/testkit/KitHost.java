@@ -33,6 +33,7 @@ import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedShard;
 import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import dev.muster.sharding.workflow.StuckWorkflows;
+import dev.muster.sharding.workflow.UndoneWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
 import java.time.Duration;
 import java.time.Instant;
@@ -474,6 +475,11 @@ public final class KitHost<E extends Entity<E>> {
         public StuckWorkflows stuckWorkflows() {
             // A call from before a restart leaves its result here for the workflow's new instance.
             return (node.isRunning() || cluster.runningNodes().isEmpty() ? node : node()).stuckWorkflows();
+        }
+
+        @Override
+        public UndoneWorkflows undoneWorkflows() {
+            return node.undoneWorkflows();
         }
 
         /** Takes over the result of a pipe from another thread, or from before a restart, which keeps it alive. */

@@ -64,7 +64,7 @@ final class ItemBranches<P, I, R> implements Branches<P>, ItemOptions<P, I, R> {
                 Objects.requireNonNull(items.apply(plan), "the items of forEach(...) must not be null");
         if (all.size() > MAX_ITEMS) {
             return refusal("may have at most " + MAX_ITEMS + " items, had " + all.size()
-                    + "; split them among child workflows");
+                    + "; split them among child workflows, or loop over pages");
         }
         Set<String> keys = new LinkedHashSet<>();
         for (I item : all) {

@@ -4,6 +4,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.UndoContext;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowResult;
 import dev.muster.sharding.WorkflowStatus;
@@ -14,6 +15,8 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.FanOutState;
 import dev.muster.sharding.workflow.saga.ParentLink;
+import dev.muster.sharding.workflow.saga.SagaHistory;
+import dev.muster.sharding.workflow.saga.SagaPhase;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.util.Objects;
@@ -61,6 +64,9 @@ final class TransitionWriter<P> {
             context.signals().deleteObsolete(write, transition.main().saga(), transition.usedSignals());
         }
         new WorkflowReminders<>(transition, write, after).update();
+        if (after.progress().phase() == SagaPhase.UNDONE && before.progress().phase() != SagaPhase.UNDONE) {
+            reportFailure();
+        }
         if (after.progress().isFinished() && (hasLeftStep || transition.repeatsReport())) {
             announceEnd();
         }
@@ -142,6 +148,23 @@ final class TransitionWriter<P> {
                                             step, fanOut.pass(), fanOut.keys().get(index))),
                     context.host().createReleaseChildRequest()));
         });
+    }
+
+    /** An undo on request is not a failure. A parent counts as a caller, because it handles the failure or fails too. */
+    private void reportFailure() {
+        SagaHistory.Failure failure = after.historyOrEmpty().failure();
+        if (failure != null
+                && (failure.cause() == UndoContext.Cause.REQUESTED || failure.cause() == UndoContext.Cause.PARENT)) {
+            return;
+        }
+        ParentLink parent = after.flowOrEmpty().parent();
+        boolean isAwaited = (parent != null && !parent.isReleased())
+                || context.endWaiters().isAwaited()
+                || context.resultWaiters().isAwaited()
+                || context.runWaiters().isAwaited();
+        String reason = context.statusOf(after).reason();
+        context.runAfterCommit(() ->
+                context.environment().undoneWorkflows().report(context.name(), reason, isAwaited, context.nowMillis()));
     }
 
     private void announceEnd() {

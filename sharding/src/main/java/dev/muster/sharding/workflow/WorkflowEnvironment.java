@@ -20,6 +20,8 @@ public interface WorkflowEnvironment extends EntityEnvironment, RateLimits.Host 
     /** Returns the node's registry of stuck workflows. */
     StuckWorkflows stuckWorkflows();
 
+    UndoneWorkflows undoneWorkflows();
+
     /**
      * Passes the outcome of a workflow's call to an external service on to {@code receiver}. A simulation may delay it,
      * or replace a success with a failure, as when a response is lost.

@@ -377,4 +377,10 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
     public Effect<Void> onRejected(String tag, @Nullable String code, String reason) {
         return inputs().onRejected(tag, code == null ? "" : code, reason);
     }
+
+    /** A workflow sends itself a retry in case it has missed the result of a call. */
+    @Override
+    public boolean isRejectionHarmless(Class<?> request) {
+        return request.isInstance(Workflow.retry());
+    }
 }

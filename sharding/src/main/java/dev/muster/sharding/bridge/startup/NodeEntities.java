@@ -42,6 +42,7 @@ import dev.muster.sharding.limit.RateLimiter;
 import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.pekko.PekkoVersionCheck;
 import dev.muster.sharding.workflow.StuckWorkflows;
+import dev.muster.sharding.workflow.UndoneWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -74,6 +75,11 @@ public final class NodeEntities {
             RateLimits rateLimits,
             ActorSystem<?> host)
             implements WorkflowEnvironment {
+        @Override
+        public UndoneWorkflows undoneWorkflows() {
+            return UndoneWorkflows.of(host);
+        }
+
         @Override
         public <T extends Entity<T>> EntityRef<T> entityRef(Class<T> type, String id, EntityBehavior sender) {
             return ShardedRef.forEntitySender(requireRegion(regions, type), requireValidId(id), sender);

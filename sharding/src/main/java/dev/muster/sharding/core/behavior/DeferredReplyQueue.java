@@ -143,6 +143,11 @@ public final class DeferredReplyQueue implements WaitingReplies {
         return callers.size() + (keyedCallers == null ? 0 : keyedCallers.size());
     }
 
+    /** Returns whether a caller is still waiting. */
+    public boolean isAwaited() {
+        return allCallers().stream().anyMatch(caller -> !caller.isGone());
+    }
+
     private void completeAll(Consumer<Caller> action) {
         List<Caller> waiting = allCallers();
         keyedCallers = null;

@@ -202,6 +202,13 @@ public final class HandlerRegistry {
         }
     }
 
+    /** See {@link TaggedReplyHandler#isRejectionHarmless}. */
+    public boolean isRejectionHarmless(Class<?> request) {
+        return responseHandlers != null
+                && responseHandlers.tagged != null
+                && responseHandlers.tagged.isRejectionHarmless(request);
+    }
+
     /** Returns the handler for the reply to an outbox message, bound to its arguments, or null if there is none. */
     @Nullable
     Supplier<Effect<?>> findReplyHandler(String tag, Object message, @Nullable Object reply) {

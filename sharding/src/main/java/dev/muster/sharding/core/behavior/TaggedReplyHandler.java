@@ -58,4 +58,9 @@ public interface TaggedReplyHandler {
      * @return false if the request may have run before an erasure, so that its handler must not run
      */
     boolean admitKeyedRequest(Object request, long firstTriedMillis);
+
+    /** Returns whether a rejection of this request only means that there was nothing to do. */
+    default boolean isRejectionHarmless(Class<?> request) {
+        return false;
+    }
 }

@@ -132,10 +132,7 @@ public final class RequestAdmission {
             delivery.replyTo()
                     .replyEncoded(FailureCodec.refused(key.token() | OutboxMessageKey.REFUSAL_BIT, rejection.reason()));
         } else if (refusal instanceof BehaviorOutput.Reject rejection) {
-            if (delivery.replyTo().isOneWay()) {
-                rejector.logDroppedTell(delivery.label() + " has refused " + WireNames.displayName(request.getClass())
-                        + " in checkRequests(...)");
-            }
+
             newTurn(delivery, request, instance).reject(request, rejection);
         }
         return refusal == null;

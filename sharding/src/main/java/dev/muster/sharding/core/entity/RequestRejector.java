@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.log.LogQuota;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.UnserializableMessage;
@@ -11,10 +12,12 @@ import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /**
- * Fails and counts the requests that never reach an entity's handler. There is one for each entity type; thread safe.
+ * Fails and counts the requests that never reach an entity's handler, and reports the rejections that reach no caller.
+ * There is one for each entity type; thread safe.
  */
 public final class RequestRejector {
     private static final Logger LOG = OneLineLogger.of(RequestRejector.class);
@@ -30,6 +33,7 @@ public final class RequestRejector {
     private final Platform platform;
     private final AtomicLong nextDropLogNanos;
     private final AtomicLong nextWaitLogNanos;
+    private final LogQuota rejectionLog = new LogQuota();
 
     RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform) {
         this.platform = platform;
@@ -77,6 +81,14 @@ public final class RequestRejector {
     void logDroppedTell(String text) {
         if (isLogDue(nextDropLogNanos)) {
             LOG.warn("Dropped a tell; further drops within a minute are only counted: [{}]", text);
+        }
+    }
+
+    /** Counts and logs a rejection that neither a caller nor a rejection handler receives. */
+    public void reportUnhandledRejection(Logger log, Supplier<String> description) {
+        counters.unhandledRejections.increment();
+        if (rejectionLog.tryAcquire(platform.currentTimeMillis())) {
+            log.warn("{}", description.get());
         }
     }
 

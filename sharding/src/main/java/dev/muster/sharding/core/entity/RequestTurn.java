@@ -210,6 +210,9 @@ public final class RequestTurn extends Turn {
             if (!isRefused && hasAttemptTimedOut()) {
                 share(rejection.toReply());
             }
+            if (replyTo.isOneWay()) {
+                reportUnhandled(requestType, isRefused ? "refused in checkRequests(...)" : rejection.reason());
+            }
             rejection.sendTo(replyTo);
         } else if (ending instanceof BehaviorOutput.Fail fail) {
             ReplyStatus status = fail.cause() instanceof UnserializableMessage

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * One input of an entity, from its handler until its reply. It holds what belongs to that input alone: its span and
@@ -20,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * or has to wait. Not thread safe.
  */
 public class Turn {
+    private static final Logger LOG = OneLineLogger.of(RequestRejector.class);
+
     /** The delay before an input is tried again when its result cannot be stored yet. A rollout takes minutes. */
     private static final Duration ROLLOUT_DELAY = Duration.ofSeconds(5);
 
@@ -33,6 +37,7 @@ public class Turn {
     private EntityStorage.@Nullable EncodedWrite write;
     private @Nullable Throwable encodingFailure;
     private @Nullable Runnable whenStored;
+    private @Nullable Class<?> handledType;
     private boolean isEnded;
 
     /** Creates a turn. Its input is null if it only runs a callback or stores delivery state. */
@@ -93,6 +98,7 @@ public class Turn {
 
     /** Runs a handler inside a new timer and span, which stay open until the turn has ended. */
     public final <T> T runHandler(Class<?> request, String trace, RequestContext ofInput, Supplier<T> userCode) {
+        handledType = request;
         enterContext(request, ofInput);
         EntityMailbox mailbox = instance.mailbox();
         observe(mailbox.entities().observer().startHandling(mailbox.entityId(), request, trace));
@@ -204,7 +210,26 @@ public class Turn {
     }
 
     /** Passes a reply, a rejection or a failure to the sender. */
-    void answer(BehaviorOutput ending) {}
+    void answer(BehaviorOutput ending) {
+        if (ending instanceof BehaviorOutput.Reject rejection) {
+            reportUnhandled(handledType, rejection.reason());
+        }
+    }
+
+    /** Reports the rejection of an input that has no caller, such as a tell, a timer, a reminder or a pipe's result. */
+    final void reportUnhandled(@Nullable Class<?> request, String reason) {
+        if (request != null && instance.behavior().handlers().isRejectionHarmless(request)) {
+            return;
+        }
+        EntityMailbox mailbox = instance.mailbox();
+        mailbox.entities()
+                .rejector()
+                .reportUnhandledRejection(
+                        LOG,
+                        () -> mailbox.label() + " has rejected "
+                                + (request == null ? "an input" : "[" + request.getSimpleName() + "]")
+                                + ", which has no caller: [" + reason + "]");
+    }
 
     final void observe(@Nullable ObservedActivity activity) {
         observation = ActiveObservation.of(activity);

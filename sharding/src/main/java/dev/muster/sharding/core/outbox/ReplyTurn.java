@@ -73,15 +73,18 @@ final class ReplyTurn extends Turn {
             String reason = String.valueOf(rejected.getMessage());
             if (!tryRunHandler(
                     request -> behavior.receiveRejection(message.tag(), request, code, reason, rejected.outcome()))) {
-                LOG.warn(
-                        "{} has rejected the message [{}] from {}: [{}]; {}",
-                        message.to(),
-                        message.message().name(),
-                        relay.self(),
-                        reason,
-                        relay.isForwarder()
-                                ? "the consumer skips it and continues"
-                                : "register a handler with onRejected(...) to react to this");
+                String advice = relay.isForwarder()
+                        ? "the consumer skips it and continues"
+                        : "register a handler with onRejected(...) to react to this";
+                instance()
+                        .mailbox()
+                        .entities()
+                        .rejector()
+                        .reportUnhandledRejection(
+                                LOG,
+                                () -> message.to() + " has rejected the message ["
+                                        + message.message().name() + "] from " + relay.self() + ": [" + reason + "]; "
+                                        + advice);
                 outbox.onReply(message);
             }
         } else if (notice instanceof InboxNotice.Challenge challenge

@@ -26,6 +26,8 @@ public final class ShardingStats implements Extension {
     public final LongAdder senderPauses = new LongAdder();
     /** Handlers, timers and pipes that threw an exception. */
     public final LongAdder failures = new LongAdder();
+    /** Rejections that neither a caller nor a rejection handler has received. */
+    public final LongAdder unhandledRejections = new LongAdder();
     /** Writes that failed or that the journal rejected. */
     public final LongAdder failedWrites = new LongAdder();
     /** Activations and writes. Background work yields while this rises. */

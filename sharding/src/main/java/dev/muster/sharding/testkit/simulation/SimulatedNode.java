@@ -39,6 +39,7 @@ import dev.muster.sharding.foundation.watch.EventHistory;
 import dev.muster.sharding.limit.RateLimitStats;
 import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.workflow.StuckWorkflows;
+import dev.muster.sharding.workflow.UndoneWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
 import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.io.IOException;
@@ -86,6 +87,7 @@ public final class SimulatedNode
     private final Subscriptions subscriptions;
     private final OpenPolls openPolls;
     private final StuckWorkflows stuckWorkflows = new StuckWorkflows();
+    private final UndoneWorkflows undoneWorkflows = new UndoneWorkflows();
     private final Map<String, SimulatedGateway> gateways = new LinkedHashMap<>();
     private final Map<Class<?>, SimulatedGateway> gatewaysByClass = new HashMap<>();
     /** The asks that this node is waiting for, each with a description. */
@@ -472,6 +474,11 @@ public final class SimulatedNode
     @Override
     public StuckWorkflows stuckWorkflows() {
         return stuckWorkflows;
+    }
+
+    @Override
+    public UndoneWorkflows undoneWorkflows() {
+        return undoneWorkflows;
     }
 
     @Override
