@@ -19,6 +19,7 @@ const withJitter = (millis) => millis * (0.5 + Math.random() / 2);
 const pause = (millis) => new Promise((resolve) => setTimeout(resolve, withJitter(millis)));
 const encoder = new TextEncoder();
 const streams = new EventTarget();
+const tabs = globalThis.BroadcastChannel && new BroadcastChannel("muster-reconnect");
 
 /**
  * Listens to a stream, and returns a function that stops listening.
@@ -30,7 +31,7 @@ const streams = new EventTarget();
  *   members                        gets the whole list of a room after each message of diffsOf, joiningWithDiffs or joining
  *   disconnected                   is called whenever the connection is lost or an attempt to connect fails
  *   connected                      is called whenever a response starts
- *   refused                        gets a status such as 403, after which no further attempt is made
+ *   refused                        gets a status such as 403, after which no further attempt is made until `reconnect`
  *
  * Options: withCredentials sends cookies to another origin, and socket: false keeps the stream on HTTP.
  */
@@ -39,7 +40,9 @@ export function listen(url, handlers, options = {}) {
   const lifetime = new AbortController();
   const members = new Map();
   let backoffMillis = MIN_BACKOFF_MILLIS;
-  let attempt, timer, lastEventId;
+  let isRefused = false;
+  let position = {};
+  let attempt, timer;
 
   function notify(name, getArgument = () => {}) {
     try {
@@ -50,6 +53,7 @@ export function listen(url, handlers, options = {}) {
   }
 
   async function connect(isRenewal) {
+    isRefused = false;
     disconnect();
     const current = (attempt = new AbortController());
     const isCurrent = () => attempt === current;
@@ -61,12 +65,13 @@ export function listen(url, handlers, options = {}) {
     let isRenewing = false;
     try {
       expectBytes();
-      const { response, socket } = await openStream(address, lastEventId, options, current.signal);
+      const { response, socket } = await openStream(address, position, options, current.signal);
       if (!isCurrent()) {
         return;
       } else if (isPermanent(response.status)) {
+        disconnect();
+        isRefused = true;
         notify("disconnected");
-        stop();
         notify("refused", () => response.status);
         return;
       } else if (response.status === 200 && response.headers.get("Content-Type")?.startsWith(EVENT_STREAM)) {
@@ -78,11 +83,16 @@ export function listen(url, handlers, options = {}) {
           notify("connected");
         }
         let hasData = false;
+        let source; // A node may name it only once per response.
         for await (const { id, event = "message", data, retry } of readEvents(response, socket ? () => {} : expectBytes)) {
           if (!isCurrent()) {
             return;
           }
-          lastEventId = id || lastEventId;
+          if (id) {
+            const mark = data === undefined && /^(.+)@([0-9a-f]+)$/.exec(id);
+            source = mark ? mark[2] : source;
+            position = { lastEventId: mark ? mark[1] : id, source };
+          }
           retryMillis = /^\d+$/.test(retry) ? Number(retry) : retryMillis;
           hasData ||= data !== undefined;
           isRenewing = event === "renew";
@@ -116,16 +126,28 @@ export function listen(url, handlers, options = {}) {
     attempt = null;
   }
 
+  /** A stream that is waiting for its next attempt will send the current cookies anyway. */
+  function reopen() {
+    if (isRefused) {
+      isRefused = false;
+      timer = setTimeout(connect, withJitter(MIN_BACKOFF_MILLIS)); // The `refused` handler may itself call `reconnect`.
+    } else if (attempt) {
+      disconnect();
+      timer = setTimeout(connect);
+      notify("disconnected");
+    }
+  }
+
   function stop() {
     lifetime.abort();
     disconnect();
   }
 
   const { signal } = lifetime;
-  streams.addEventListener("reconnect", () => attempt?.abort(), { signal });
+  streams.addEventListener("reconnect", reopen, { signal });
   addEventListener("pagehide", disconnect, { signal });
-  addEventListener("pageshow", (event) => event.persisted && connect(), { signal });
-  addEventListener("online", connect, { signal }); // The old connection may be dead without having reported it.
+  addEventListener("pageshow", (event) => event.persisted && !isRefused && connect(), { signal });
+  addEventListener("online", () => isRefused || connect(), { signal }); // The old connection may be dead without having reported it.
   connect();
   return stop;
 }
@@ -178,12 +200,24 @@ export async function call(url, body, options = {}) {
   }
 }
 
-/** Opens all streams anew. A stream keeps the cookies that it was opened with, so call this after a sign-in or sign-out. */
+/**
+ * Opens all streams anew, including refused ones, in every tab of this origin. A stream keeps the cookies that it was
+ * opened with, so call this after a sign-in or sign-out.
+ */
 export function reconnect() {
+  tabs?.postMessage(null);
+  reopenStreams();
+}
+
+function reopenStreams() {
+  closeSockets();
+  streams.dispatchEvent(new Event("reconnect"));
+}
+
+function closeSockets() {
   for (const socket of [...sockets]) {
     socket.close();
   }
-  streams.dispatchEvent(new Event("reconnect")); // Some may be on HTTP.
 }
 
 const overHttp = (address, request, options) =>
@@ -210,11 +244,14 @@ async function post(address, request, options) {
  * Asks over HTTP first. A server with a socket keeps the request and answers with a ticket, for which the socket then
  * carries the response. Any other server answers with the stream. Only HTTP can refuse a stream.
  */
-async function openStream(url, lastEventId, options, signal) {
+async function openStream(url, { lastEventId, source }, options, signal) {
   const address = new URL(url);
   const headers = { Accept: EVENT_STREAM };
   if (lastEventId) {
     address.searchParams.set("lastEventId", lastEventId);
+    if (source) {
+      address.searchParams.set("lastEventSource", source);
+    }
     if (address.origin === location.origin) {
       headers["Last-Event-ID"] = lastEventId; // For another origin, it would need a preflight.
     }
@@ -290,8 +327,9 @@ async function* readEvents(response, onBytes) {
 
 const sockets = new Set();
 const failuresByUrl = new Map();
-addEventListener("pagehide", reconnect);
-addEventListener("online", reconnect);
+addEventListener("pagehide", closeSockets);
+addEventListener("online", closeSockets);
+tabs?.addEventListener("message", reopenStreams);
 
 /** A WebSocket that carries requests, and returns their responses as `fetch` would. */
 class Socket {

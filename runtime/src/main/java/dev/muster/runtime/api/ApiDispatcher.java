@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -282,10 +283,13 @@ public final class ApiDispatcher implements AutoCloseable {
         }
         EntityRef<E> receiver = OutsideCalls.keepingVersion(entity, operation.json(), json);
         resize(charge, json.length + cost.decodedBytes());
-        access.authorize(new ApiCall(
-                node, caller, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch()));
+        Function<Caller, ApiCall> callOf = sender ->
+                new ApiCall(node, sender, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch());
+        access.authorize(callOf.apply(caller));
         if (target.isWatch()) {
-            return respondWith(ApiResponse.stream(operation.watchEncoding().eventsOf(receiver.watch(request))));
+            return respondWith(ApiResponse.stream(operation
+                    .watchEncoding()
+                    .eventsOf(receiver.watch(request), () -> checkAgain(http.caller(), caller, callOf))));
         }
         Tracer.Parent parent = call.parent().get();
         Supplier<CompletionStage<Object>> ask;
@@ -299,6 +303,20 @@ public final class ApiDispatcher implements AutoCloseable {
             ask = () -> OutsideCalls.ask(receiver, request, timeout, parent);
         }
         return () -> send(operation, target.id(), ask, call.gone());
+    }
+
+    /** Runs the hooks for an open watch. Its query keeps the first context, so it cannot continue with another. */
+    private CompletionStage<Boolean> checkAgain(
+            Caller unauthenticated, Caller admitted, Function<Caller, ApiCall> callOf) {
+        CompletableFuture<Boolean> isAllowed = new CompletableFuture<>();
+        threads.check(
+                () -> {
+                    Caller current = access.addContext(access.authenticate(unauthenticated));
+                    access.authorize(callOf.apply(current));
+                    return current.context().equals(admitted.context());
+                },
+                isAllowed);
+        return isAllowed;
     }
 
     /** Sends an ask if there is room for its response, and converts the reply unless the caller has gone. */

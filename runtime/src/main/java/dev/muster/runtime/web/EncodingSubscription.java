@@ -28,11 +28,12 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
 
     private final Flow.Subscriber<? super ServerSentEvent> subscriber;
     private final EventEncoding encoding;
+    private final SourceMarks marks;
 
     /** Items up to here are dropped. A topic would replay them for a position of another epoch. */
     private final FeedPosition floor;
 
-    /** Holds at most the opening message or one element with a gap before it, and a failure. */
+    /** Holds at most the opening message or one element, with a gap, their marks and a failure. */
     private final Queue<ServerSentEvent> ready = new ConcurrentLinkedQueue<>();
 
     private final AtomicLong demand = new AtomicLong();
@@ -49,12 +50,16 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     private volatile boolean isUpstreamDone;
     private volatile boolean isCanceled;
     private volatile boolean hasInvalidDemand;
+    private volatile boolean isRenewalDue;
+    private volatile AccessCheck.@Nullable Schedule checks;
 
     EncodingSubscription(
             Flow.Subscriber<? super ServerSentEvent> subscriber,
             EventEncoding encoding,
             @Nullable FeedPosition lastSeen,
-            FeedPosition floor) {
+            FeedPosition floor,
+            SourceMarks marks) {
+        this.marks = marks;
         this.floor = floor;
         this.encoding = encoding;
         this.subscriber = Objects.requireNonNull(subscriber, "the subscriber must not be null");
@@ -66,8 +71,34 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
         return Duration.ofMillis(ThreadLocalRandom.current().nextLong(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS + 1));
     }
 
-    void start(Flow.Publisher<?> values) {
+    /** Ends the stream with {@code renew} once a check does not pass. Call this before {@link #start}. */
+    void checkAccess(AccessCheck check, Duration interval) {
+        AccessCheck.Schedule schedule = new AccessCheck.Schedule(check, interval, AccessCheck.TIMEOUT, this::renew);
+        checks = schedule;
+        schedule.scheduleNext();
+    }
+
+    private void renew() {
+        isRenewalDue = true;
+        if (upstream instanceof SharedSubscription shared) {
+            shared.expectRenewal();
+        }
+        onComplete();
+        cancelUpstream();
+    }
+
+    private void cancelChecks() {
+        AccessCheck.Schedule schedule = checks;
+        if (schedule != null) {
+            schedule.cancel();
+        }
+    }
+
+    void start(Flow.Publisher<?> values, @Nullable ServerSentEvent gap) {
         ready.add(new ServerSentEvent(null, null, null, randomRetry()));
+        if (gap != null) {
+            addWithMark(gap);
+        }
         subscriber.onSubscribe(this);
         try {
             values.subscribe(this);
@@ -80,7 +111,7 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     @Override
     public void onSubscribe(Flow.Subscription subscription) {
         upstream = subscription;
-        if (isCanceled) {
+        if (isCanceled || isRenewalDue) {
             subscription.cancel();
         }
         signal();
@@ -112,7 +143,15 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
             ready.add(encoding.encodeElement(new Update.Gap<>(seen, Update.GapReason.UNKNOWN_POSITION)));
         }
         lastSeen = null;
-        ready.add(encoding.encodeElement(element));
+        addWithMark(encoding.encodeElement(element));
+    }
+
+    private void addWithMark(ServerSentEvent event) {
+        ready.add(event);
+        ServerSentEvent mark = marks.after(event);
+        if (mark != null) {
+            ready.add(mark);
+        }
     }
 
     private boolean isExcluded(FeedPosition position) {
@@ -142,6 +181,7 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     @Override
     public void onComplete() {
         isUpstreamDone = true;
+        cancelChecks();
         signal();
     }
 
@@ -158,6 +198,7 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     @Override
     public void cancel() {
         isCanceled = true;
+        cancelChecks();
         cancelUpstream();
     }
 
@@ -198,8 +239,12 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
             cancel();
             subscriber.onError(new IllegalArgumentException("a subscriber must request a positive number of elements"));
         } else if (isUpstreamDone) {
-            if (ready.isEmpty()) {
+            boolean renews = isRenewalDue;
+            if (ready.isEmpty() && (!renews || demand.get() > 0)) {
                 isCanceled = true;
+                if (renews) {
+                    subscriber.onNext(encoding.encodeElement(SharedSubscription.Renewal.DUE));
+                }
                 subscriber.onComplete();
             }
         } else if (current != null && !isAwaitingElement && ready.isEmpty() && demand.get() > 0) {

@@ -4,6 +4,8 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Update;
 import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -48,9 +50,13 @@ public final class EventEncoding {
         return new EventEncoding(valueToJson, otherFailureToJson, encodedElements);
     }
 
-    /** Returns the events for a watch in this encoding. */
-    public ServerSentEvents eventsOf(Flow.Publisher<?> watch) {
-        return new ServerSentEvents(watch, null, this);
+    /**
+     * Returns the events for a watch in this encoding.
+     *
+     * @param isStillAllowed checks the client's access again, without blocking
+     */
+    public ServerSentEvents eventsOf(Flow.Publisher<?> watch, Callable<CompletionStage<Boolean>> isStillAllowed) {
+        return new ServerSentEvents(watch, null, this).checkedBy(new AccessCheck(isStillAllowed, Runnable::run));
     }
 
     ServerSentEvent encodeElement(Object element) {

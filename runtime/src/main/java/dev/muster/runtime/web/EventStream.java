@@ -108,7 +108,7 @@ public final class EventStream {
     }
 
     StreamRoute toRoute() {
-        return new StreamRoute((request, isOnSocket) -> subscriber -> connect(request, subscriber), true, cutOff);
+        return new StreamRoute((request, isOnSocket, pool) -> subscriber -> connect(request, subscriber), true, cutOff);
     }
 
     /** Runs on a thread that may block. The subscriber cancels only after this method has returned or thrown. */

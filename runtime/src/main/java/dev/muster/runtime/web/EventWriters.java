@@ -108,7 +108,7 @@ public final class EventWriters {
     }
 
     /** Returns the pool for work that may block. */
-    Executor pool() {
+    public Executor pool() {
         return pool;
     }
 

@@ -32,10 +32,11 @@ public interface Exchange {
 
     /**
      * Returns the names of the request headers that handlers can read. By default, these are {@code Authorization},
-     * {@code Cookie}, {@code Idempotency-Age-Ms}, {@code Idempotency-Key} and {@code Last-Event-ID}.
+     * {@code Cookie}, {@code Idempotency-Age-Ms}, {@code Idempotency-Key}, {@code Last-Event-ID} and {@code User-Agent}.
      */
     default Set<String> headerNames() {
-        return Set.of("Authorization", "Cookie", "Idempotency-Age-Ms", "Idempotency-Key", "Last-Event-ID");
+        return Set.of(
+                "Authorization", "Cookie", "Idempotency-Age-Ms", "Idempotency-Key", "Last-Event-ID", "User-Agent");
     }
 
     /** Returns the stream from which to read the request body. */

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -227,10 +228,10 @@ final class HttpCall {
     }
 
     /** Runs the route, which may block. Returns null if the client has gone or has been refused. */
-    Flow.@Nullable Publisher<ServerSentEvent> openEvents(StreamRoute stream) {
+    Flow.@Nullable Publisher<ServerSentEvent> openEvents(StreamRoute stream, Executor pool) {
         WebRequest parsed = Objects.requireNonNull(request);
         try {
-            return responder.ended().isDone() ? null : stream.source().open(parsed, responder.isOnSocket());
+            return responder.ended().isDone() ? null : stream.source().open(parsed, responder.isOnSocket(), pool);
         } catch (Throwable thrown) {
             sendFailure(thrown, parsed);
             return null;

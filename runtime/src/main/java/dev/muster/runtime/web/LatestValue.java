@@ -27,12 +27,17 @@ final class LatestValue<T> extends SharedSource<T> {
     }
 
     /** The number of keys and sessions in a room. */
-    record Count(Presence room) implements Key {
+    record Count(Presence room, Duration grace) implements RoomKey {
+        @Override
+        public Key withGrace(Duration period) {
+            return new Count(room, period);
+        }
+
         @Override
         public SharedSource<?> newSource() {
             Counter counter = new Counter();
             return new LatestValue<Presence.Diff>(
-                    listener -> room.subscribe(Duration.ZERO, INTERVAL, listener), counter::apply);
+                    listener -> room.subscribe(grace, INTERVAL, listener), counter::apply);
         }
     }
 

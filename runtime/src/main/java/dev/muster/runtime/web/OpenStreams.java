@@ -104,7 +104,7 @@ final class OpenStreams {
 
     private void open(HttpCall call, StreamRoute route) {
         Responder responder = call.responder();
-        Flow.Publisher<ServerSentEvent> events = call.openEvents(route);
+        Flow.Publisher<ServerSentEvent> events = call.openEvents(route, pool());
         if (events == null) {
             return;
         }

@@ -31,7 +31,16 @@ final class PresenceRoom extends SharedSource<Presence.Diff> {
     /** The new state of each key that has changed. With {@code reset}, all other keys have left. */
     record Changes(boolean reset, List<Member> members, List<String> left) {}
 
-    record Of(Presence topic, boolean sendsDiffs) implements Key {
+    record Of(Presence topic, boolean sendsDiffs, Duration grace) implements RoomKey {
+        Of(Presence topic, boolean sendsDiffs) {
+            this(topic, sendsDiffs, Duration.ZERO);
+        }
+
+        @Override
+        public Key withGrace(Duration period) {
+            return new Of(topic, sendsDiffs, period);
+        }
+
         @Override
         public SharedSource<?> newSource() {
             return new PresenceRoom(this);
@@ -59,7 +68,7 @@ final class PresenceRoom extends SharedSource<Presence.Diff> {
 
     @Override
     Subscription subscribe() {
-        return room.topic().subscribe(Duration.ZERO, INTERVAL, this);
+        return room.topic().subscribe(room.grace(), INTERVAL, this);
     }
 
     @Override

@@ -29,7 +29,7 @@ public final class RetryStream {
     }
 
     /** Makes a client over HTTP renew its presence, unless it may not reconnect when its stream ends. */
-    public static ServerSentEvents withRenewals(ServerSentEvents events, @Nullable String accept) {
+    static ServerSentEvents withRenewals(ServerSentEvents events, @Nullable String accept) {
         return isReconnecting(accept) ? events.withRenewals() : events;
     }
 

@@ -188,16 +188,14 @@ public final class Routes {
      * cannot set the {@code Last-Event-ID} header may send the query parameter {@code lastEventId} instead.
      */
     public Routes events(String path, EventsHandler handler) {
-        StreamRoute.Source source = (request, isOnSocket) -> {
+        StreamRoute.Source source = (request, isOnSocket, pool) -> {
             ServerSentEvents events = Objects.requireNonNull(handler.open(request), "the handler returned null");
-            String lastEventId = request.header("Last-Event-ID")
-                    .or(() -> request.query("lastEventId"))
-                    .orElse(null);
-            // A WebSocket notices a silent client by itself.
-            return isOnSocket
-                    ? events.open(lastEventId)
-                    : RetryStream.withRenewals(events, request.header("Accept").orElse(null))
-                            .open(lastEventId);
+            AccessCheck check = new AccessCheck(
+                    () -> CompletableFuture.completedStage(events.hasSameSourceAs(handler.open(request))), pool);
+            StreamClient client = new StreamClient(
+                    name -> request.header(name).orElse(null),
+                    name -> request.query(name).orElse(null));
+            return client.open(events.checkedBy(check), isOnSocket);
         };
         return addStreamRoute(path, new StreamRoute(source, false, new AtomicLong()));
     }

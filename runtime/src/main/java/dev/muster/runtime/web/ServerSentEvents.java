@@ -4,7 +4,11 @@ import dev.muster.crdt.Presence;
 import dev.muster.crdt.Replicated;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
+import dev.muster.sharding.Topic;
+import dev.muster.sharding.Update;
+import dev.muster.sharding.foundation.subscription.NamedPublisher;
 import dev.muster.sharding.foundation.subscription.PositionedFeed;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Flow;
@@ -44,16 +48,31 @@ public final class ServerSentEvents {
     /** Every feed answers this position with a gap, and continues from now. */
     private static final FeedPosition UNREACHED = new FeedPosition(0, Long.MAX_VALUE);
 
+    private static final Duration MAX_PERIOD = Duration.ofDays(100);
+
     private final Flow.Publisher<?> source;
     private final @Nullable Feed<?> resumable;
 
     private final EventEncoding encoding;
+    private final @Nullable AccessCheck check;
+    private final @Nullable Duration checkInterval;
 
     private ServerSentEvents(Flow.Publisher<?> source, @Nullable Feed<?> resumable) {
         this(source, resumable, EventEncoding.DEFAULT);
     }
 
     ServerSentEvents(Flow.Publisher<?> source, @Nullable Feed<?> resumable, EventEncoding encoding) {
+        this(source, resumable, encoding, null, null);
+    }
+
+    private ServerSentEvents(
+            Flow.Publisher<?> source,
+            @Nullable Feed<?> resumable,
+            EventEncoding encoding,
+            @Nullable AccessCheck check,
+            @Nullable Duration checkInterval) {
+        this.check = check;
+        this.checkInterval = checkInterval;
         this.encoding = encoding;
         this.source = Objects.requireNonNull(source, "the publisher must not be null");
         this.resumable = resumable;
@@ -112,7 +131,7 @@ public final class ServerSentEvents {
     /** Returns the events for a client that reconnects when its stream ends. */
     ServerSentEvents withRenewals() {
         return source instanceof SharedSubscription.Source shared && shared.seat() != null
-                ? of(new SharedSubscription.Source(shared.data(), shared.seat(), SharedSubscription.MAX_AGE))
+                ? withSource(new SharedSubscription.Source(shared.data(), shared.seat(), SharedSubscription.MAX_AGE))
                 : this;
     }
 
@@ -139,7 +158,8 @@ public final class ServerSentEvents {
      * changes. The client does not join.
      */
     public static ServerSentEvents countOf(Presence room) {
-        return following(new LatestValue.Count(Objects.requireNonNull(room, "the room must not be null")));
+        return following(
+                new LatestValue.Count(Objects.requireNonNull(room, "the room must not be null"), Duration.ZERO));
     }
 
     /**
@@ -181,6 +201,68 @@ public final class ServerSentEvents {
         return following(new LatestValue.Of<>(Objects.requireNonNull(value, "the value must not be null")));
     }
 
+    /**
+     * Returns these members or counts of a room with the grace period of {@link Presence#subscribe(Duration, java.util.function.Consumer)}: a key whose last session has ended stays for that long, so that a reload or a restart does not show.
+     *
+     * @param grace 0, which is the default, to 100 days
+     * @throws IllegalArgumentException if the period is out of range
+     * @throws IllegalStateException if these events contain neither members nor counts
+     */
+    public ServerSentEvents withGracePeriod(Duration grace) {
+        requireInRange("the grace period", grace, Duration.ZERO);
+        if (source instanceof SharedSubscription.Source shared && shared.data() instanceof SharedSource.RoomKey room) {
+            return withSource(new SharedSubscription.Source(room.withGrace(grace), shared.seat(), shared.maxAge()));
+        }
+        throw new IllegalStateException("only the members or the count of a room can have a grace period");
+    }
+
+    /**
+     * Returns these events with another maximum time between two access checks of an open stream. A node checks by {@linkplain EventsHandler#open running the route again}. A Spring controller's stream ends with {@code renew} instead, and after this call it does so for every client, not only for browsers. A server that calls {@link #open} itself must do its own checks.
+     *
+     * @param interval 1 ms to 100 days; one minute by default
+     * @throws IllegalArgumentException if the interval is out of range
+     */
+    public ServerSentEvents withAccessCheckEvery(Duration interval) {
+        requireInRange("the interval", interval, Duration.ofMillis(1));
+        return new ServerSentEvents(source, resumable, encoding, check, interval);
+    }
+
+    private static void requireInRange(String name, Duration value, Duration min) {
+        if (value.compareTo(min) < 0 || value.compareTo(MAX_PERIOD) > 0) {
+            throw new IllegalArgumentException(name + " must be " + min.toMillis() + " ms to 100 days, was " + value);
+        }
+    }
+
+    boolean hasOwnCheckInterval() {
+        return checkInterval != null;
+    }
+
+    ServerSentEvents checkedBy(AccessCheck newCheck) {
+        return new ServerSentEvents(source, resumable, encoding, newCheck, checkInterval);
+    }
+
+    private ServerSentEvents withSource(SharedSubscription.Source shared) {
+        return new ServerSentEvents(shared, null, encoding, check, checkInterval);
+    }
+
+    /** An application's own publishers cannot be compared, so they all count as the same. */
+    boolean hasSameSourceAs(ServerSentEvents other) {
+        return Objects.equals(sourceKey(), other.sourceKey());
+    }
+
+    private @Nullable Object sourceKey() {
+        if (source instanceof SharedSubscription.Source shared) {
+            return shared.data(); // Not the seat, because a route may give each guest a random key.
+        }
+        NamedPublisher named = named();
+        return named == null ? null : named.sourceKey();
+    }
+
+    private @Nullable NamedPublisher named() {
+        Object publisher = source instanceof Topic<?> topic ? topic.after(FeedPosition.START) : source;
+        return publisher instanceof NamedPublisher named ? named : null;
+    }
+
     private static ServerSentEvents following(SharedSource.Key data) {
         return of(new SharedSubscription.Source(data, null, null));
     }
@@ -201,18 +283,61 @@ public final class ServerSentEvents {
      *     position, a feed sends {@code gap} and continues from now
      */
     public Flow.Publisher<ServerSentEvent> open(@Nullable String lastEventId) {
+        return open(lastEventId, SourceMarks.Frequency.NEVER);
+    }
+
+    Flow.Publisher<ServerSentEvent> open(@Nullable String lastEventId, SourceMarks.Frequency marking) {
+        NamedPublisher named = resumable == null ? null : named();
+        String name = named == null ? null : SourceMarks.digest(named.sourceName());
+        Start start = findStart(lastEventId, name);
+        return subscriber -> {
+            EncodingSubscription stream = new EncodingSubscription(
+                    subscriber, encoding, start.lastSeen(), floor(), new SourceMarks(name, marking));
+            if (check != null) {
+                stream.checkAccess(check, Objects.requireNonNullElse(checkInterval, AccessCheck.DEFAULT_INTERVAL));
+            }
+            stream.start(start.values(), start.gap());
+        };
+    }
+
+    /**
+     * Where a client's stream begins.
+     *
+     * @param lastSeen the client's position, if the values may not continue there
+     * @param gap precedes the values
+     */
+    private record Start(
+            Flow.Publisher<?> values,
+            @Nullable FeedPosition lastSeen,
+            @Nullable ServerSentEvent gap) {}
+
+    private Start findStart(@Nullable String lastEventId, @Nullable String name) {
         if (lastEventId == null || lastEventId.isBlank()) {
-            return encode(source, null);
+            return new Start(source, null, null);
         }
+        String[] positionAndSource = lastEventId.strip().split(SourceMarks.SEPARATOR, 2);
         FeedPosition position;
         try {
-            position = FeedPosition.parse(lastEventId.strip());
+            position = FeedPosition.parse(positionAndSource[0]);
         } catch (IllegalArgumentException malformed) {
-            return encode(resumable == null ? source : resumable.after(UNREACHED), null);
+            return new Start(resumable == null ? source : resumable.after(UNREACHED), null, null);
+        }
+        if (resumable != null && positionAndSource.length == 2 && !positionAndSource[1].equals(name)) {
+            return new Start(source, null, gapAtStart());
         }
         return resumable != null && !isBefore(position, floor())
-                ? encode(resumable.after(position), null)
-                : encode(source, position);
+                ? new Start(resumable.after(position), null, null)
+                : new Start(source, position, null);
+    }
+
+    /** A feed that starts from now has no position yet. Its {@code started} event follows with one. */
+    private ServerSentEvent gapAtStart() {
+        FeedPosition start = source instanceof PositionedFeed<?> positioned ? positioned.start() : null;
+        return new ServerSentEvent(
+                start == null ? null : start.toString(),
+                "gap",
+                EventEncoding.reasonJson(Update.GapReason.UNKNOWN_POSITION.name()),
+                null);
     }
 
     /** The client chooses its position, and must not be able to read what the route has excluded. */
@@ -223,9 +348,5 @@ public final class ServerSentEvents {
 
     private static boolean isBefore(FeedPosition position, FeedPosition other) {
         return position.epoch() == other.epoch() && position.sequenceNr() < other.sequenceNr();
-    }
-
-    private Flow.Publisher<ServerSentEvent> encode(Flow.Publisher<?> values, @Nullable FeedPosition lastSeen) {
-        return subscriber -> new EncodingSubscription(subscriber, encoding, lastSeen, floor()).start(values);
     }
 }

@@ -36,6 +36,11 @@ abstract class SharedSource<T> implements Consumer<T>, EndListener {
         SharedSource<?> newSource();
     }
 
+    /** The key of a source that reports who has left a room. */
+    interface RoomKey extends Key {
+        Key withGrace(Duration period);
+    }
+
     /** A value for a client, and the version that the client has once it has received it. */
     record Element(long version, Object value) {}
 

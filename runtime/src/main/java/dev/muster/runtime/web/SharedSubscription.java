@@ -41,13 +41,14 @@ final class SharedSubscription implements Flow.Subscription {
     private final AtomicInteger signals = new AtomicInteger(1);
 
     private volatile boolean isEnded;
+    private volatile boolean isRenewing;
     private Presence.@Nullable Session session;
     private @Nullable SharedSource<?> shared;
 
     /** Only identifies the last element, so that a stalled client does not keep an old one in memory. */
     private long sentVersion;
 
-    /** The last element of a stream that has reached its maximum age. */
+    /** The last element of a stream whose client should reconnect at once. */
     enum Renewal {
         DUE
     }
@@ -92,6 +93,11 @@ final class SharedSubscription implements Flow.Subscription {
     public void cancel() {
         isEnded = true;
         signal();
+    }
+
+    /** Makes the session outlast this subscription for as long as its client needs to reconnect. */
+    void expectRenewal() {
+        isRenewing = true;
     }
 
     private void signal() {
@@ -151,7 +157,7 @@ final class SharedSubscription implements Flow.Subscription {
 
     private void linger(Seat seat, Presence.Session ended) {
         boolean isOffered = LINGERING.putIfAbsent(seat, ended) == null;
-        Duration grace = Objects.requireNonNull(source.maxAge()).dividedBy(12);
+        Duration grace = Objects.requireNonNullElse(source.maxAge(), MAX_AGE).dividedBy(12);
         Object unused = Platform.Real.INSTANCE
                 .orTimeout(new CompletableFuture<>(), grace)
                 .whenComplete((never, expired) -> {
@@ -170,7 +176,10 @@ final class SharedSubscription implements Flow.Subscription {
         if (followed != null) {
             runLogged(() -> followed.removeListener(source.data(), listener));
         }
-        if (openSession != null) {
+        Seat seat = source.seat();
+        if (openSession != null && seat != null && isRenewing) {
+            linger(seat, openSession);
+        } else if (openSession != null) {
             runLogged(openSession::close);
         }
     }

@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,6 +21,6 @@ record StreamRoute(Source source, boolean isSnapshot, AtomicLong cutOff, Semapho
     /** Returns the events for one client. Both this method and the publisher may block. */
     @FunctionalInterface
     interface Source {
-        Flow.Publisher<ServerSentEvent> open(WebRequest request, boolean isOnSocket) throws Exception;
+        Flow.Publisher<ServerSentEvent> open(WebRequest request, boolean isOnSocket, Executor pool) throws Exception;
     }
 }

@@ -14,10 +14,13 @@ import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.api.ShopApi.Purchase;
 import dev.muster.runtime.api.ShopApi.Till;
+import dev.muster.runtime.live.Recorder;
 import dev.muster.runtime.web.HttpProblem;
+import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.json.ProblemType;
@@ -32,6 +35,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -204,6 +208,36 @@ class ApiAccessTest {
                 post(shop.open("", rules -> rules.authenticate(sender -> null)), "Till/thrown/Add@2", ADD),
                 ProblemType.INTERNAL_ERROR);
         assertThat(shop.balanceOf("thrown")).isZero();
+    }
+
+    @Test
+    void a_watch_ends_when_its_hook_no_longer_allows_it() {
+        AtomicInteger checks = new AtomicInteger();
+
+        awaitRenewal(shop.open("", rules -> rules.authorize(call -> checks.incrementAndGet() < 4)));
+
+        assertThat(checks).hasValue(4);
+    }
+
+    @Test
+    void a_watch_ends_when_its_context_has_changed() {
+        AtomicInteger checks = new AtomicInteger();
+
+        awaitRenewal(shop.open(
+                "",
+                rules -> rules.requestContext(
+                        caller -> RequestContext.of("role", checks.incrementAndGet() < 4 ? "admin" : "guest"))));
+
+        assertThat(checks).hasValue(4);
+    }
+
+    private static void awaitRenewal(ApiHandler api) {
+        ApiResponse response = send(api, new ApiRequest("GET", "/entities/Till/w/Get/watch", "", caller(), new byte[0]))
+                .toCompletableFuture()
+                .join();
+        Recorder<ServerSentEvent> client = Recorder.of(
+                response.events().withAccessCheckEvery(Duration.ofMillis(20)).open(null));
+        await().until(() -> client.elements.stream().anyMatch(event -> "renew".equals(event.name())));
     }
 
     @Test

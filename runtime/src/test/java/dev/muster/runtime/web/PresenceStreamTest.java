@@ -13,6 +13,7 @@ import java.lang.reflect.Proxy;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -93,6 +94,21 @@ class PresenceStreamTest {
         await().until(() -> room.list().isEmpty());
         new Client().open(observed, "ann");
         assertThat(Collections.frequency(calls, "subscribe")).isEqualTo(2);
+    }
+
+    @Test
+    void a_key_that_has_left_stays_in_lists_and_counts_for_the_grace_period() {
+        Presence.Session ann = room.join("ann", Map.of());
+        Client list = new Client().open(ServerSentEvents.diffsOf(room).withGracePeriod(Duration.ofHours(1)));
+        Client count = new Client().open(ServerSentEvents.countOf(room).withGracePeriod(Duration.ofHours(1)));
+        await().until(() -> list.hasListWith("ann") && count.data().size() == 1);
+
+        ann.close();
+        var unused = room.join("bob", Map.of());
+
+        await().until(() -> list.hasListWith("bob") && count.data().size() == 2);
+        assertThat(list.data()).allMatch(diff -> diff.endsWith("\"left\":[]}"));
+        assertThat(count.last().data()).isEqualTo("{\"keys\":2,\"sessions\":2}");
     }
 
     @Test

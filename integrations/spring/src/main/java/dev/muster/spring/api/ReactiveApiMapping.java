@@ -88,7 +88,7 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
                                         problem, request.getMethod().name(), caller)))
                         // The application's filters take part in the write, and must not run on an entity thread.
                         .publishOn(Schedulers.parallel())
-                        .flatMap(reply -> writeCharged(reply, exchange.getResponse(), dispatcher, caller)));
+                        .flatMap(reply -> writeCharged(reply, exchange, dispatcher, caller)));
     }
 
     /** The web server cancels the result when the client has gone. */
@@ -100,7 +100,7 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
 
     /** Fails the write if the memory is needed for others, which makes the web server close the connection. */
     private Mono<Void> writeCharged(
-            ApiResponse reply, ServerHttpResponse response, ApiDispatcher dispatcher, Caller caller) {
+            ApiResponse reply, ServerWebExchange exchange, ApiDispatcher dispatcher, Caller caller) {
         CompletableFuture<Boolean> dropped = new CompletableFuture<>();
         Mono<Void> failure = Mono.fromFuture(dropped, true)
                 .publishOn(Schedulers.parallel())
@@ -110,7 +110,7 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
                         .memory()
                         .unsent()
                         .charge(caller.address().orElse(null), reply.body().length, () -> dropped.complete(true)),
-                charge -> Mono.firstWithSignal(write(reply, response), failure),
+                charge -> Mono.firstWithSignal(write(reply, exchange), failure),
                 UnsentResponses.Charge::release);
     }
 
@@ -169,7 +169,8 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
         body.writeBytes(bytes);
     }
 
-    private Mono<Void> write(ApiResponse reply, ServerHttpResponse response) {
+    private Mono<Void> write(ApiResponse reply, ServerWebExchange exchange) {
+        ServerHttpResponse response = exchange.getResponse();
         response.setRawStatusCode(reply.status());
         reply.headers().forEach((name, value) -> {
             if (name.equals("Vary")) {
@@ -180,7 +181,7 @@ final class ReactiveApiMapping implements HandlerMapping, Ordered {
         });
         ServerSentEvents events = reply.events();
         if (events != null) {
-            return eventsWriter.send(events.open(null), response);
+            return eventsWriter.send(events, exchange.getRequest(), response);
         } else if (reply.body().length == 0) {
             return response.setComplete();
         }

@@ -5,8 +5,12 @@ import dev.muster.runtime.http.EventSink;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.web.EventWriter;
 import dev.muster.runtime.web.EventWriters;
+import dev.muster.runtime.web.ServerSentEvent;
+import dev.muster.runtime.web.ServerSentEvents;
+import dev.muster.runtime.web.StreamClient;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.Flow;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.SmartLifecycle;
@@ -16,10 +20,6 @@ import org.springframework.context.SmartLifecycle;
  * shutdown, before the web server waits for its requests.
  */
 final class ClientStreams implements SmartLifecycle, DisposableBean {
-    static final String LAST_EVENT_ID = "Last-Event-ID";
-
-    /** Stands in for the header, which a page cannot set on a new {@code EventSource}. */
-    static final String LAST_EVENT_ID_PARAMETER = "lastEventId";
 
     /** The second header keeps nginx from buffering the events. */
     static final Map<String, String> HEADERS = Map.of("Cache-Control", "no-store", "X-Accel-Buffering", "no");
@@ -29,6 +29,10 @@ final class ClientStreams implements SmartLifecycle, DisposableBean {
 
     ClientStreams(Duration keepAlive, Duration stallTimeout, Supplier<HttpMemory> memory) {
         this.writers = new EventWriters(count -> keepAlive, stallTimeout, memory, threads);
+    }
+
+    Flow.Publisher<ServerSentEvent> open(ServerSentEvents source, StreamClient client) {
+        return client.openBehindFilters(source, writers.pool());
     }
 
     EventWriter create(EventSink sink) {

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.muster.runtime.http.EventSink;
 import dev.muster.runtime.web.EventWriter;
-import dev.muster.runtime.web.RetryStream;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.runtime.web.ServerSentEvents;
+import dev.muster.runtime.web.StreamClient;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -73,16 +73,16 @@ public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentE
             ServerHttpRequest request,
             ServerHttpResponse response,
             Map<String, Object> hints) {
-        String header = request.getHeaders().getFirst(ClientStreams.LAST_EVENT_ID);
-        String lastEventId =
-                header != null ? header : request.getQueryParams().getFirst(ClientStreams.LAST_EVENT_ID_PARAMETER);
-        String accept = request.getHeaders().getFirst("Accept");
-        return Mono.from(body)
-                .flatMap(source -> send(RetryStream.withRenewals(source, accept).open(lastEventId), response));
+        return Mono.from(body).flatMap(source -> send(source, request, response));
     }
 
     /** Streams events as the body of a response. */
-    public Mono<Void> send(Flow.Publisher<ServerSentEvent> events, ReactiveHttpOutputMessage response) {
+    public Mono<Void> send(ServerSentEvents source, ServerHttpRequest request, ServerHttpResponse response) {
+        StreamClient client = new StreamClient(request.getHeaders()::getFirst, request.getQueryParams()::getFirst);
+        return send(streams.open(source, client), response);
+    }
+
+    private Mono<Void> send(Flow.Publisher<ServerSentEvent> events, ReactiveHttpOutputMessage response) {
         ClientStreams.HEADERS.forEach(response.getHeaders()::set);
         response.getHeaders().setContentType(new MediaType(MediaType.TEXT_EVENT_STREAM, UTF_8));
         Sinks.Empty<Void> aborted = Sinks.empty();

@@ -4,9 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import dev.muster.runtime.http.EventSink;
 import dev.muster.runtime.web.EventWriter;
-import dev.muster.runtime.web.RetryStream;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.runtime.web.ServerSentEvents;
+import dev.muster.runtime.web.StreamClient;
 import jakarta.servlet.ServletOutputStream;
 import jakarta.servlet.WriteListener;
 import jakarta.servlet.http.HttpServletRequest;
@@ -87,9 +87,8 @@ public final class ServletEventsHandler implements AsyncHandlerMethodReturnValue
             throws Exception {
         HttpServletRequest request = requireNonNull(webRequest.getNativeRequest(HttpServletRequest.class));
         HttpServletResponse response = requireNonNull(webRequest.getNativeResponse(HttpServletResponse.class));
-        String header = request.getHeader(ClientStreams.LAST_EVENT_ID);
-        Flow.Publisher<ServerSentEvent> events = RetryStream.withRenewals(source, request.getHeader("Accept"))
-                .open(header != null ? header : request.getParameter(ClientStreams.LAST_EVENT_ID_PARAMETER));
+        Flow.Publisher<ServerSentEvent> events =
+                streams.open(source, new StreamClient(request::getHeader, request::getParameter));
 
         response.setContentType(MediaType.TEXT_EVENT_STREAM_VALUE);
         response.setCharacterEncoding("UTF-8");

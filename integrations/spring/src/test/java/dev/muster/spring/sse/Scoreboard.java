@@ -83,6 +83,11 @@ class Scoreboard {
             return ServerSentEvents.of(node.eventsOf(Match.class, id));
         }
 
+        @GetMapping("/checked/{id}")
+        ServerSentEvents checked(@PathVariable String id) {
+            return goals(id).withAccessCheckEvery(Duration.ofMillis(100));
+        }
+
         @GetMapping("/topics/{name}")
         ServerSentEvents topic(@PathVariable String name) {
             return ServerSentEvents.of(node.topic(name, String.class));

@@ -131,6 +131,12 @@ class ServerSentEventsTest {
 
     @ParameterizedTest
     @EnumSource
+    void a_client_has_to_repeat_its_request_for_an_access_check(Stack stack) throws IOException {
+        assertThat(get(stack, "/checked/" + stack).next("event")).isEqualTo("renew");
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void a_topic_sends_its_messages(Stack stack) throws IOException {
         Client client = get(stack, "/topics/news" + stack);
         assertThat(client.next("event")).isEqualTo("started");

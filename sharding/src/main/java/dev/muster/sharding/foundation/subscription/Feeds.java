@@ -29,8 +29,26 @@ public final class Feeds {
                 new Subscriptions.Source(Subscriptions.Kind.WATCH, target.entityName(), query, queryClass, context);
         Function<Cbor, R> decoder = reply -> (R) Objects.requireNonNull(
                 target.protocol().decodeReply(queryClass, reply).valueUnlessChanged());
-        return subscriber -> target.subscriptions()
-                .<R>subscribe(source, () -> new QueryFeed<>(target, source, decoder), null, subscriber);
+        return new Watch<>(target, source, decoder);
+    }
+
+    private record Watch<R>(PollTarget target, Subscriptions.Source source, Function<Cbor, R> decoder)
+            implements LivePublisher<R>, NamedPublisher {
+        @Override
+        public void subscribe(Flow.Subscriber<? super R> subscriber) {
+            target.subscriptions()
+                    .<R>subscribe(source, () -> new QueryFeed<>(target, source, decoder), null, subscriber);
+        }
+
+        @Override
+        public String sourceName() {
+            return nameOf(target);
+        }
+
+        @Override
+        public Object sourceKey() {
+            return source;
+        }
     }
 
     /** Returns the events of an event-sourced entity, whose event type must be {@code V}. */
@@ -64,6 +82,10 @@ public final class Feeds {
                 null);
     }
 
+    private static String nameOf(PollTarget target) {
+        return target.entityName().type() + "/" + target.entityName().id();
+    }
+
     private static Subscriptions.Source sourceOf(PollTarget target, Subscriptions.Kind kind, Class<?> valueType) {
         return new Subscriptions.Source(
                 kind, target.entityName(), WatchKey.NO_QUERY, valueType, RequestContext.empty());
@@ -74,7 +96,17 @@ public final class Feeds {
             Subscriptions.Source source,
             BiFunction<FeedPosition, PollResult.Entry, Update<T>> decoder,
             @Nullable FeedPosition start)
-            implements PositionedFeed<T> {
+            implements PositionedFeed<T>, NamedPublisher {
+        @Override
+        public String sourceName() {
+            return nameOf(target);
+        }
+
+        @Override
+        public Object sourceKey() {
+            return source;
+        }
+
         @Override
         public void subscribe(Flow.Subscriber<? super Update<T>> subscriber) {
             target.subscriptions()

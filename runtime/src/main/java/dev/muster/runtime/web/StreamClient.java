@@ -1,0 +1,54 @@
+package dev.muster.runtime.web;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Flow;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a request for server-sent events reveals about its client, on any web server.
+ *
+ * @param headers returns a header of the request, or null
+ * @param query returns a query parameter, or null
+ */
+public record StreamClient(Function<String, @Nullable String> headers, Function<String, @Nullable String> query) {
+    /**
+     * Opens a stream whose request cannot be run again, because a web framework's filters have checked it. The client has to repeat the request instead, which by default only a browser or a client with cookies is expected to do.
+     */
+    public Flow.Publisher<ServerSentEvent> openBehindFilters(ServerSentEvents events, Executor pool) {
+        boolean mustRenew = isBrowser() || headers.apply("Cookie") != null || events.hasOwnCheckInterval();
+        return open(
+                mustRenew
+                        ? events.checkedBy(new AccessCheck(() -> CompletableFuture.completedStage(false), pool))
+                        : events,
+                /* isOnSocket= */ false);
+    }
+
+    Flow.Publisher<ServerSentEvent> open(ServerSentEvents events, boolean isOnSocket) {
+        // A WebSocket notices a silent client by itself.
+        ServerSentEvents served = isOnSocket ? events : RetryStream.withRenewals(events, headers.apply("Accept"));
+        return served.open(lastEventId(), marking());
+    }
+
+    /** A page cannot set the header on a new {@code EventSource}. The script sends the source apart, where older nodes ignore it. */
+    private @Nullable String lastEventId() {
+        String header = headers.apply("Last-Event-ID");
+        String id = header != null ? header : query.apply("lastEventId");
+        String source = query.apply("lastEventSource");
+        return id == null || source == null ? id : id + SourceMarks.SEPARATOR + source;
+    }
+
+    private SourceMarks.Frequency marking() {
+        String accept = headers.apply("Accept");
+        if (accept != null && accept.contains("; muster-")) {
+            return SourceMarks.Frequency.ONCE;
+        }
+        return isBrowser() ? SourceMarks.Frequency.ALWAYS : SourceMarks.Frequency.NEVER;
+    }
+
+    private boolean isBrowser() {
+        String agent = headers.apply("User-Agent");
+        return agent != null && agent.startsWith("Mozilla/");
+    }
+}

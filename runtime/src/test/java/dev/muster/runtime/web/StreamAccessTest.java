@@ -1,0 +1,174 @@
+package dev.muster.runtime.web;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.crdt.Presence;
+import dev.muster.runtime.Node;
+import dev.muster.runtime.live.Tally;
+import dev.muster.sharding.FeedPosition;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("extended")
+@Tag("real-time")
+class StreamAccessTest {
+    private static final Duration OFTEN = Duration.ofMillis(20);
+    private static final String BROWSER = "User-Agent: Mozilla/5.0";
+    private static final String SCRIPT = "Accept: text/event-stream; muster-fallback=offer";
+    private static final AtomicReference<EventsHandler> ROUTE = new AtomicReference<>();
+    private static final AtomicInteger RUNS = new AtomicInteger();
+
+    private static Node node;
+
+    @BeforeAll
+    static void start(@TempDir Path data) {
+        node = Node.named("access")
+                .data(data)
+                .topics()
+                .entity(Tally.class, Tally::new)
+                .web(
+                        0,
+                        (started, routes) -> routes.events("/stream", request -> {
+                            RUNS.incrementAndGet();
+                            return ROUTE.get().open(request).withAccessCheckEvery(OFTEN);
+                        }))
+                .start();
+        for (int count = 0; count < 2; count++) {
+            node.entity(Tally.class, "ann").await(new Tally.Add(1));
+            node.entity(Tally.class, "bob").await(new Tally.Add(10));
+        }
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    private static ServerSentEvents source(String kind, String user) {
+        return switch (kind) {
+            case "watch" -> ServerSentEvents.of(node.entity(Tally.class, user).watch(new Tally.Get()));
+            case "feed" -> ServerSentEvents.of(node.eventsOf(Tally.class, user), FeedPosition.START);
+            case "topic" -> ServerSentEvents.of(node.topic(user, String.class));
+            case "value" -> ServerSentEvents.valueOf(node.counters().get(user));
+            default -> ServerSentEvents.joining(node.presence(user), "guest" + RUNS.get());
+        };
+    }
+
+    private static void serve(String kind, String user) {
+        ROUTE.set(request -> source(kind, user));
+    }
+
+    private static StreamSocket connect(String query, String... headers) throws IOException {
+        return new StreamSocket(node.webAddress().getPort(), "/stream" + query, headers);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"watch", "feed", "topic", "value", "room"})
+    void a_stream_lasts_until_its_route_returns_another_source(String kind) throws IOException {
+        serve(kind, "ann");
+        try (StreamSocket client = connect("")) {
+            client.next("data: ");
+            int runs = RUNS.get();
+            await().until(() -> RUNS.get() > runs + 5);
+
+            serve(kind, "bob");
+
+            assertThat(client.next("event: ")).isEqualTo("renew");
+            assertThat(client.remainingLines()).containsExactly("data: {}", "");
+        }
+    }
+
+    @Test
+    void a_refusal_ends_the_stream_and_a_client_that_returns_keeps_its_presence() throws IOException {
+        Presence room = node.presence("lobby");
+        AtomicReference<String> valid = new AtomicReference<>("old");
+        ROUTE.set(request -> {
+            if (!request.header("Cookie").orElseThrow().equals(valid.get())) {
+                throw new HttpProblem(401, "sign in");
+            }
+            return ServerSentEvents.joining(room, "ann");
+        });
+        try (StreamSocket first = connect("", "Cookie: old")) {
+            first.next("data: ");
+            List<Presence.Entry> before = room.list();
+
+            valid.set("new");
+
+            assertThat(first.next("event: ")).isEqualTo("renew");
+            assertThat(first.remainingLines()).containsExactly("data: {}", "");
+            try (StreamSocket second = connect("", "Cookie: new")) {
+                second.next("data: ");
+                assertThat(room.list()).containsAll(before);
+            }
+        }
+    }
+
+    @Test
+    void a_check_that_never_answers_ends_the_stream() {
+        CompletableFuture<Boolean> renewed = new CompletableFuture<>();
+
+        new AccessCheck.Schedule(
+                        new AccessCheck(CompletableFuture::new, Runnable::run),
+                        OFTEN,
+                        OFTEN,
+                        () -> renewed.complete(true))
+                .scheduleNext();
+
+        await().until(renewed::isDone);
+    }
+
+    private static String firstMarkOfAnn(String header) throws IOException {
+        serve("feed", "ann");
+        try (StreamSocket client = connect("", header)) {
+            assertThat(client.next("id: ")).isEqualTo("1");
+            return client.next("id: ");
+        }
+    }
+
+    @Test
+    void a_position_of_another_feed_gives_a_gap_and_skips_nothing() throws IOException {
+        String mark = firstMarkOfAnn(BROWSER);
+        String query = "?lastEventId=" + firstMarkOfAnn(SCRIPT).replace("@", "&lastEventSource=");
+
+        serve("feed", "bob");
+
+        try (StreamSocket plain = connect("", BROWSER, "Last-Event-ID: " + mark);
+                StreamSocket script = connect(query, SCRIPT, "Last-Event-ID: 1")) {
+            for (StreamSocket client : List.of(plain, script)) {
+                assertThat(client.next("data: ")).contains("UNKNOWN_POSITION");
+                assertThat(client.next("data: ")).isEqualTo("{\"total\":10}");
+            }
+        }
+    }
+
+    @Test
+    void a_position_resumes_its_feed_with_or_without_the_source() throws IOException {
+        for (String id : List.of(firstMarkOfAnn(BROWSER), "1")) {
+            try (StreamSocket client = connect("", BROWSER, "Last-Event-ID: " + id)) {
+                assertThat(client.next("data: ")).isEqualTo("{\"total\":2}");
+            }
+        }
+    }
+
+    @Test
+    void a_program_gets_only_plain_positions() throws IOException {
+        serve("feed", "ann");
+
+        try (StreamSocket client = connect("", "Accept: text/event-stream")) {
+            assertThat(List.of(client.next("id: "), client.next("id: "))).containsExactly("1", "2");
+        }
+    }
+}
