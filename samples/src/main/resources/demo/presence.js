@@ -43,7 +43,9 @@ function createView(node, nodes) {
   const isLive = visitsOwnerOf(node);
   title.append(` sees ${new Set(present.map((session) => session.tab)).size} online`, createElement("small", isLive ? "" : "doubt", `${isLive ? "Visits" : "Waits at"} ${formatNumber(visits.total)}`));
   for (const host of nodes) {
-    const names = present.filter((session) => session.node === host.name).sort((a, b) => a.name.localeCompare(b.name)).map(createName);
+    // A tab that reconnects can have two sessions for a moment.
+    const byTab = new Map(present.filter((session) => session.node === host.name).map((session) => [session.tab, session]));
+    const names = [...byTab.values()].sort((a, b) => a.name.localeCompare(b.name)).map(createName);
     const nobody = createElement("small", "", host.cutOff !== node.cutOff && !host.hasEnded ? "hidden by the cut" : "nobody");
     view.append(withTone(host.color, createElement("p", "sessions", createElement("small", "", `on ${host.name}`), ...(names.length ? names : [nobody]))));
   }

@@ -53,7 +53,7 @@ class DemoBrowserIT {
 
     @Test
     void the_ring_follows_a_kill_a_join_and_a_stop() throws Exception {
-        Page second = page.waitForPopup(() -> page.locator("#another-window").click());
+        Page second = CHROMIUM.open(URI.create(page.locator("#another-window").getAttribute("href")));
         assertThat(second.locator("#views bdi.you")).hasCount(3);
         assertThat(visitorsSeenBy("n2")).hasCount(2);
         assertThat(second.locator("#controls")).isHidden();
@@ -179,6 +179,11 @@ class DemoBrowserIT {
         demo.visitors.start();
         List<String> names = List.of("n1", "n2", "n3");
         names.forEach(name -> assertThat(visitorsSeenBy(name)).hasCount(7));
+        page.locator("#waiting").evaluate("""
+                line => {
+                  window.waits = "";
+                  new MutationObserver(() => waits += line.textContent).observe(line, { childList: true });
+                }""");
 
         press("Play the tour");
 
@@ -189,7 +194,7 @@ class DemoBrowserIT {
         assertThat(page.locator("#views li:not(.beyond-cut) h3")).containsText(new String[] {"sees 5", "sees 5"});
         assertThat(page.locator(".owners")).containsText("(no lease)");
 
-        assertThat(page.locator("#waiting")).containsText(Pattern.compile("Waiting for n. to be removed"));
+        assertThat((String) page.evaluate("waits")).containsPattern("Waiting for the lease of n. to run out");
         assertThat(page.locator("#narration")).containsText("Merged: every click counts");
         assertThat(stateOf("n1").clicks()).isEqualTo(5);
         assertThat(page.locator("#narration")).containsText("kill -9 ends the node");
