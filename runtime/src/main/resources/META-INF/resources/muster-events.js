@@ -19,6 +19,7 @@ const withJitter = (millis) => millis * (0.5 + Math.random() / 2);
 const pause = (millis) => new Promise((resolve) => setTimeout(resolve, withJitter(millis)));
 const encoder = new TextEncoder();
 const streams = new EventTarget();
+const refusedStreams = new Set();
 const tabs = globalThis.BroadcastChannel && new BroadcastChannel("muster-reconnect");
 
 /**
@@ -41,8 +42,12 @@ export function listen(url, handlers, options = {}) {
   const members = new Map();
   let backoffMillis = MIN_BACKOFF_MILLIS;
   let isRefused = false;
+  let refusalStatus = null;
   let position = {};
   let attempt, timer;
+  const self = { href: address.href, stop };
+  // A page that listens again after a refusal does not expect the first stream to return.
+  refusedStreams.forEach((earlier) => earlier.href === self.href && earlier.stop());
 
   function notify(name, getArgument = () => {}) {
     try {
@@ -71,14 +76,20 @@ export function listen(url, handlers, options = {}) {
       } else if (isPermanent(response.status)) {
         disconnect();
         isRefused = true;
-        notify("disconnected");
-        notify("refused", () => response.status);
+        refusedStreams.add(self);
+        if (refusalStatus !== response.status) { // Otherwise a handler that calls `reconnect` would never end.
+          refusalStatus = response.status;
+          notify("disconnected");
+          notify("refused", () => response.status);
+        }
         return;
       } else if (response.status === 200 && response.headers.get("Content-Type")?.startsWith(EVENT_STREAM)) {
         if (socket) {
           clearTimeout(timer);
         }
         backoffMillis = MIN_BACKOFF_MILLIS;
+        refusalStatus = null;
+        refusedStreams.delete(self);
         if (isRenewal !== true) {
           notify("connected");
         }
@@ -139,6 +150,7 @@ export function listen(url, handlers, options = {}) {
   }
 
   function stop() {
+    refusedStreams.delete(self);
     lifetime.abort();
     disconnect();
   }

@@ -96,7 +96,7 @@ class ShardingLayersTest {
             runtime.startup:        pekko.PekkoVersionCheck
             runtime.store:          core.journal
             runtime.view:           testkit.simulation foundation.codec.ShardingStats
-            runtime.web:            foundation.codec.TypeCodec foundation.json
+            runtime.web:            foundation.codec.TypeCodec foundation.json foundation.request.UnkeyedAsk
             client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
             client:                 spi.WorkflowRuntime
             micrometer:             foundation.observation

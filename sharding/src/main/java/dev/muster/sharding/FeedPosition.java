@@ -14,7 +14,7 @@ public record FeedPosition(long epoch, long sequenceNr) {
     /** The position before the first event of an entity, or before the oldest message that a topic retains. */
     public static final FeedPosition START = new FeedPosition(0, 0);
 
-    private static final Pattern TEXT = Pattern.compile("(?:([0-9a-f]{1,16})-)?([0-9]{1,18})");
+    private static final Pattern TEXT = Pattern.compile("(?:([0-9a-f]{1,16})-)?([0-9]{1,18})(?:@[0-9a-f]{16})?");
 
     /**
      * Validates the components.
@@ -28,7 +28,7 @@ public record FeedPosition(long epoch, long sequenceNr) {
     }
 
     /**
-     * Parses the result of {@link #toString}.
+     * Parses the result of {@link #toString}. It ignores the name of a source, which a browser adds in {@code Last-Event-ID}.
      *
      * @throws IllegalArgumentException if the text is not a position
      */

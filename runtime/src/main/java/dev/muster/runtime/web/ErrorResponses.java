@@ -9,6 +9,7 @@ import dev.muster.runtime.ViewUnavailable;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.foundation.json.FailureProblem;
+import dev.muster.sharding.foundation.request.UnkeyedAsk;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -48,7 +49,9 @@ record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier ha
         } else if (FailureProblem.unwrap(thrown) instanceof EntityException failure) {
             FailureProblem problem = FailureProblem.of(
                     failure,
-                    isKeyed ? FailureProblem.Place.KEYED_ROUTE : FailureProblem.Place.ROUTE,
+                    isKeyed && !UnkeyedAsk.marks(failure)
+                            ? FailureProblem.Place.KEYED_ROUTE
+                            : FailureProblem.Place.ROUTE,
                     rejectionStatuses);
             if (problem.status() != 500) {
                 if (problem.status() > 500 && failure.reason() != FailureReason.OVERLOADED) {

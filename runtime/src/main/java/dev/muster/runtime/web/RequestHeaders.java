@@ -13,13 +13,18 @@ import org.jspecify.annotations.Nullable;
 final class RequestHeaders extends AbstractMap<String, String> {
     static final String KEY = "Idempotency-Key";
 
+    private static final String LAST_EVENT_ID = "Last-Event-ID";
+
     private final Map<String, String> byName;
+    private final @Nullable String lastEventId;
     private final Instant receivedAt = Instant.now();
     private volatile boolean wasKeyRead;
 
     RequestHeaders(Map<String, String> headers) {
         Map<String, String> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         ignoringCase.putAll(headers);
+        lastEventId = ignoringCase.get(LAST_EVENT_ID);
+        ignoringCase.computeIfPresent(LAST_EVENT_ID, (name, id) -> SourceMarks.removeFrom(id));
         byName = Collections.unmodifiableMap(ignoringCase);
     }
 
@@ -27,6 +32,12 @@ final class RequestHeaders extends AbstractMap<String, String> {
     Instant firstTried() {
         String age = byName.get(RetryAge.HEADER);
         return age == null ? Instant.now() : RetryAge.toFirstTried(age, receivedAt);
+    }
+
+    /** Returns a header as it has arrived. A handler sees the last event id without the name of its source. */
+    @Nullable
+    String getOriginal(String name) {
+        return name.equals(LAST_EVENT_ID) ? lastEventId : byName.get(name);
     }
 
     boolean hasReadKey() {

@@ -193,7 +193,7 @@ public final class Routes {
             AccessCheck check = new AccessCheck(
                     () -> CompletableFuture.completedStage(events.hasSameSourceAs(handler.open(request))), pool);
             StreamClient client = new StreamClient(
-                    name -> request.header(name).orElse(null),
+                    ((RequestHeaders) request.headers())::getOriginal,
                     name -> request.query(name).orElse(null));
             return client.open(events.checkedBy(check), isOnSocket);
         };

@@ -35,6 +35,10 @@ final class SourceMarks {
                 .getLeastSignificantBits());
     }
 
+    static String removeFrom(String id) {
+        return id.replaceFirst(SEPARATOR + "[0-9a-f]{16}$", "");
+    }
+
     /** Returns the mark to send after an event, if any. Calls are serial. */
     @Nullable
     ServerSentEvent after(ServerSentEvent event) {

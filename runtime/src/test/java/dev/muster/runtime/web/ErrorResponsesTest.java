@@ -2,12 +2,19 @@ package dev.muster.runtime.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.muster.runtime.ApplicationKit;
+import dev.muster.runtime.Node;
 import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.Waiting;
 import dev.muster.sharding.foundation.subscription.SubscriptionFailures;
 import java.time.Duration;
 import java.util.List;
@@ -70,6 +77,29 @@ class ErrorResponsesTest {
                         .of(timeout(), request, false)
                         .status())
                 .containsOnly(500);
+    }
+
+    @Test
+    void the_timeout_of_a_plain_ask_is_final_although_the_route_has_a_key() {
+        WebRequest request = post(Map.of("Idempotency-Key", "k"));
+        assertThat(request.header("Idempotency-Key")).isPresent();
+        try (ApplicationKit kit = ApplicationKit.of(Node.named("silent").entity(Silent.class, Silent::new), 1)) {
+            EntityRef<Silent> silent = kit.entity(Silent.class, "a");
+            Throwable failure = catchThrowable(() -> silent.await(new Silent.Call()));
+
+            assertThat(failure).isInstanceOf(AskTimeout.class);
+            assertThat(ErrorResponses.WITHOUT_NODE.of(failure, request, false).status())
+                    .isEqualTo(500);
+        }
+    }
+
+    static final class Silent extends Entity<Silent> {
+        record Call() implements Request<Silent, Long> {}
+
+        Silent() {
+            Waiting<Long> waiting = new Waiting<>();
+            on(Call.class, call -> replyLater(waiting));
+        }
     }
 
     private static WebRequest post(Map<String, String> headers) {

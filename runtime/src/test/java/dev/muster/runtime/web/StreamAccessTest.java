@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -161,6 +162,15 @@ class StreamAccessTest {
                 assertThat(client.next("data: ")).isEqualTo("{\"total\":2}");
             }
         }
+    }
+
+    @Test
+    void a_route_sees_the_position_without_its_source() throws IOException {
+        String mark = firstMarkOfAnn(BROWSER);
+        WebRequest request = new WebRequest("GET", "/", Map.of(), Map.of(), "", Map.of("last-event-id", mark));
+
+        assertThat(request.header("Last-Event-ID")).hasValue("1");
+        assertThat(FeedPosition.parse(mark)).hasToString("1");
     }
 
     @Test

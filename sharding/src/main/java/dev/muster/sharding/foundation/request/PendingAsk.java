@@ -1,11 +1,13 @@
 package dev.muster.sharding.foundation.request;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
@@ -542,6 +544,13 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     }
 
     private boolean fail(Throwable failure) {
+        RequestDelivery sent = delivery;
+        if (sent != null
+                && sent.key() == null
+                && (failure instanceof AskTimeout || failure instanceof WriteFailed || failure instanceof NotOwner)
+                && ((EntityException) failure).outcome() != RequestOutcome.NOT_APPLIED) {
+            failure.addSuppressed(new UnkeyedAsk());
+        }
         boolean isFirst = completeExceptionally(failure);
         release();
         return isFirst;
