@@ -25,7 +25,7 @@ class ShardingLayersTest {
             classfile:
             pekko:                   classfile
             foundation.schema:
-            foundation.codec:        spi foundation.schema
+            foundation.codec:        spi classfile foundation.schema
             foundation.json:         foundation.codec foundation.schema
             foundation.memory:       foundation.codec
             foundation.observation:  foundation.codec

@@ -5,8 +5,11 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The classes, members and strings to which a class file refers (JVM specification, section 4.4). Java 17 has no API
@@ -38,14 +41,18 @@ public record ConstantPool(List<String> classes, List<Member> members, List<Stri
 
     /** Returns the pool of a class, or nothing if its class loader does not expose class files. */
     public static Optional<ConstantPool> of(Class<?> type) throws IOException {
+        DataInputStream in = open(type);
+        return in == null ? Optional.empty() : Optional.of(read(in, new HashMap<>()));
+    }
+
+    static @Nullable DataInputStream open(Class<?> type) throws IOException {
         try (InputStream file = type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
-            return file == null
-                    ? Optional.empty()
-                    : Optional.of(read(new DataInputStream(new ByteArrayInputStream(file.readAllBytes()))));
+            return file == null ? null : new DataInputStream(new ByteArrayInputStream(file.readAllBytes()));
         }
     }
 
-    private static ConstantPool read(DataInputStream in) throws IOException {
+    /** Reads up to the end of the pool, and adds its texts and the names of its members to a map, by their index. */
+    static ConstantPool read(DataInputStream in, Map<Integer, String> names) throws IOException {
         in.skipNBytes(HEADER_BYTES);
         int size = in.readUnsignedShort();
         int[] tags = new int[size];
@@ -78,11 +85,13 @@ public record ConstantPool(List<String> classes, List<Member> members, List<Stri
         List<String> strings = new ArrayList<>();
         for (int entry = 1; entry < size; entry++) {
             switch (tags[entry]) {
+                case UTF8 -> names.put(entry, texts[entry]);
                 case CLASS -> classes.add(texts[first[entry]].replace('/', '.'));
                 case STRING -> strings.add(texts[first[entry]]);
                 case FIELD, METHOD, INTERFACE_METHOD -> {
                     String owner = texts[first[first[entry]]].replace('/', '.');
                     int nameAndType = second[entry];
+                    names.put(entry, texts[first[nameAndType]]);
                     members.add(new Member(owner, texts[first[nameAndType]], texts[second[nameAndType]]));
                 }
                 default -> {}

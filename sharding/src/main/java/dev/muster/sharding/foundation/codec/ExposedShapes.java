@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import dev.muster.sharding.classfile.RecordCode;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,9 +1,7 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.classfile;
 
-import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.RecordComponent;
 import java.nio.ByteBuffer;
@@ -16,7 +14,7 @@ import java.util.Objects;
  * Tells from its class file (JVMS 4) whether a record is <em>plain</em>: its canonical constructor only assigns the fields, and
  * its accessors only return them. Reflection cannot tell. A record whose file cannot be read is not plain.
  */
-final class RecordCode {
+public final class RecordCode {
     private static final int ILOAD = 0x15;
     private static final int ALOAD = 0x19;
     private static final int ILOAD_0 = 0x1a;
@@ -31,9 +29,8 @@ final class RecordCode {
     private static final ClassValue<Boolean> IS_PLAIN = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
-            try (InputStream file =
-                    type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
-                return file != null && new RecordCode(file.readAllBytes()).onlyMovesValues(type.getRecordComponents());
+            try (DataInputStream file = ConstantPool.open(type)) {
+                return file != null && new RecordCode(file).onlyMovesValues(type.getRecordComponents());
             } catch (IOException | RuntimeException unreadable) {
                 return false;
             }
@@ -41,54 +38,29 @@ final class RecordCode {
     };
 
     private final DataInputStream in;
-    private final String[] texts;
-
-    /** For a field reference, its name-and-type constant; and for that, its name. */
-    private final int[] references;
+    private final Map<Integer, String> names = new HashMap<>();
 
     private final Map<String, ByteBuffer> codeBySignature = new HashMap<>();
 
-    private RecordCode(byte[] file) throws IOException {
-        in = new DataInputStream(new ByteArrayInputStream(file));
-        in.skipNBytes(8); // The magic number and the version
-        texts = new String[in.readUnsignedShort()];
-        references = new int[texts.length];
-        int index = 1;
-        while (index < texts.length) {
-            index += readConstant(index);
-        }
+    private RecordCode(DataInputStream in) throws IOException {
+        this.in = in;
+        ConstantPool.read(in, names);
         in.skipNBytes(6); // The flags, the class and its superclass
         in.skipNBytes(2L * in.readUnsignedShort()); // The interfaces
         readMembers(); // The fields
         readMembers(); // The methods
     }
 
-    static boolean isPlain(Class<?> type) {
+    public static boolean isPlain(Class<?> type) {
         return type.isRecord() && IS_PLAIN.get(type);
-    }
-
-    /** Returns the number of entries that the constant occupies. */
-    private int readConstant(int index) throws IOException {
-        int tag = in.readUnsignedByte();
-        switch (tag) {
-            case 1 -> texts[index] = in.readUTF();
-            case 9 -> references[index] = in.readInt() & 0xffff;
-            case 12 -> references[index] = in.readInt() >>> 16;
-            case 7, 8, 16, 19, 20 -> in.skipNBytes(2);
-            case 15 -> in.skipNBytes(3);
-            case 3, 4, 10, 11, 17, 18 -> in.skipNBytes(4);
-            case 5, 6 -> in.skipNBytes(8);
-            default -> throw new IOException("unknown constant " + tag);
-        }
-        return tag == 5 || tag == 6 ? 2 : 1;
     }
 
     private void readMembers() throws IOException {
         for (int members = in.readUnsignedShort(); members > 0; members--) {
             in.skipNBytes(2); // The flags
-            String signature = texts[in.readUnsignedShort()] + texts[in.readUnsignedShort()];
+            String signature = names.get(in.readUnsignedShort()) + names.get(in.readUnsignedShort());
             for (int attributes = in.readUnsignedShort(); attributes > 0; attributes--) {
-                String name = texts[in.readUnsignedShort()];
+                String name = Objects.requireNonNull(names.get(in.readUnsignedShort()));
                 ByteBuffer content = ByteBuffer.wrap(in.readNBytes(in.readInt()));
                 if (name.equals("Code")) {
                     codeBySignature.put(signature, content.slice(8, content.getInt(4)));
@@ -129,7 +101,7 @@ final class RecordCode {
     }
 
     private boolean accesses(ByteBuffer code, int opcode, RecordComponent component) {
-        return next(code) == opcode && component.getName().equals(texts[references[references[code.getChar()]]]);
+        return next(code) == opcode && component.getName().equals(names.get((int) code.getChar()));
     }
 
     private static boolean returns(ByteBuffer code) {
