@@ -94,6 +94,10 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     private static final Duration LEAVE_TRANSFER_TIMEOUT = Duration.ofSeconds(10);
 
     private final CrdtStore store;
+
+    /** It is shared, so that two handles of one counter are equal. */
+    private final SlotBoundedCounter.RemoteTaker remoteTaker = this::requestTake;
+
     private final DurableKeyPrefixes durablePrefixes;
     private final HandOverPlaces places;
     private final HandOverCourier courier;
@@ -371,7 +375,7 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
                 store.slot(CrdtStore.requireValidKey(null, key, Key.Type.BOUNDED_COUNTER)),
                 store,
                 handleContext,
-                this::requestTake);
+                remoteTaker);
     }
 
     /**

@@ -311,12 +311,26 @@ public final class ApiDispatcher implements AutoCloseable {
         CompletableFuture<Boolean> isAllowed = new CompletableFuture<>();
         threads.check(
                 () -> {
-                    Caller current = access.addContext(access.authenticate(unauthenticated));
+                    Caller authenticated = access.authenticate(unauthenticated);
+                    Caller current = access.addContext(authenticated);
                     access.authorize(callOf.apply(current));
-                    return current.context().equals(admitted.context());
+                    return current.context().equals(admitted.context())
+                            || differsOnlyByRequest(
+                                    admitted.context().asMap(),
+                                    current.context().asMap(),
+                                    access.addContext(authenticated).context().asMap());
                 },
                 isAllowed);
         return isAllowed;
+    }
+
+    /** An entry that differs between two consecutive contexts, as a correlation id does, says nothing about access. */
+    private static boolean differsOnlyByRequest(
+            Map<String, String> admitted, Map<String, String> current, Map<String, String> next) {
+        return admitted.keySet().equals(current.keySet())
+                && current.entrySet().stream()
+                        .allMatch(entry -> entry.getValue().equals(admitted.get(entry.getKey()))
+                                || !entry.getValue().equals(next.get(entry.getKey())));
     }
 
     /** Sends an ask if there is room for its response, and converts the reply unless the caller has gone. */

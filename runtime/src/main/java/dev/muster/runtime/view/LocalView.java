@@ -18,6 +18,7 @@ import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.bridge.CommittedStates;
+import dev.muster.sharding.foundation.subscription.NamedPublisher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +72,21 @@ final class LocalView<R> {
     }
 
     LivePublisher<ViewPage<R>> watch(PageRequest request, List<String> includedIds) {
-        return subscriber -> watches.subscribe(request, includedIds, subscriber);
+        return new PageWatch<>(watches, tableName.text(), request, includedIds);
+    }
+
+    private record PageWatch<R>(
+            PageWatches<R> watches, String sourceName, PageRequest request, List<String> includedIds)
+            implements LivePublisher<ViewPage<R>>, NamedPublisher {
+        @Override
+        public void subscribe(Flow.Subscriber<? super ViewPage<R>> subscriber) {
+            watches.subscribe(request, includedIds, subscriber);
+        }
+
+        @Override
+        public Object sourceKey() {
+            return List.of(sourceName, request.describe());
+        }
     }
 
     CompletionStage<ViewStatus> status() {

@@ -84,7 +84,12 @@ record AccessCheck(Callable<CompletionStage<Boolean>> verdict, Executor executor
                 Object unused = check.verdict()
                         .call()
                         .whenComplete((isAllowed, failure) -> result.complete(failure == null && isAllowed));
-            } catch (Throwable refusal) { // If it recurs, the client's next request reports it.
+            } catch (HttpProblem refusal) {
+                result.complete(false);
+            } catch (Throwable failure) {
+                LOG.warn(
+                        "Failed to check access to an open event stream; its client must reconnect: [{}]",
+                        failure.toString());
                 result.complete(false);
             }
         }

@@ -19,6 +19,7 @@ final class RequestHeaders extends AbstractMap<String, String> {
     private final @Nullable String lastEventId;
     private final Instant receivedAt = Instant.now();
     private volatile boolean wasKeyRead;
+    private volatile boolean wasRead;
 
     RequestHeaders(Map<String, String> headers) {
         Map<String, String> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -40,6 +41,10 @@ final class RequestHeaders extends AbstractMap<String, String> {
         return name.equals(LAST_EVENT_ID) ? lastEventId : byName.get(name);
     }
 
+    boolean wasRead() {
+        return wasRead;
+    }
+
     boolean hasReadKey() {
         return wasKeyRead && containsKey(KEY);
     }
@@ -50,6 +55,7 @@ final class RequestHeaders extends AbstractMap<String, String> {
 
     @Override
     public @Nullable String get(Object name) {
+        wasRead = true;
         if (name instanceof String text && text.equalsIgnoreCase(KEY)) {
             wasKeyRead = true;
         }
@@ -63,6 +69,7 @@ final class RequestHeaders extends AbstractMap<String, String> {
 
     @Override
     public Set<Map.Entry<String, String>> entrySet() {
+        wasRead = true;
         return byName.entrySet();
     }
 }

@@ -195,7 +195,11 @@ public final class Routes {
             StreamClient client = new StreamClient(
                     ((RequestHeaders) request.headers())::getOriginal,
                     name -> request.query(name).orElse(null));
-            return client.open(events.checkedBy(check), isOnSocket);
+            // A check would renew such a stream each time, and it cannot resume.
+            boolean isExempt = events.hasOwnPublisher()
+                    && !events.hasOwnCheckInterval()
+                    && !((RequestHeaders) request.headers()).wasRead();
+            return client.open(isExempt ? events : events.checkedBy(check), isOnSocket);
         };
         return addStreamRoute(path, new StreamRoute(source, false, new AtomicLong()));
     }

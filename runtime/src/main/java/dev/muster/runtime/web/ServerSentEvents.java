@@ -245,17 +245,21 @@ public final class ServerSentEvents {
         return new ServerSentEvents(shared, null, encoding, check, checkInterval);
     }
 
-    /** An application's own publishers cannot be compared, so they all count as the same. */
+    boolean hasOwnPublisher() {
+        return !(source instanceof SharedSubscription.Source) && named() == null;
+    }
+
+    /** A route may have registered a new publisher of its own in place of this one, which would then fall silent. */
     boolean hasSameSourceAs(ServerSentEvents other) {
         return Objects.equals(sourceKey(), other.sourceKey());
     }
 
-    private @Nullable Object sourceKey() {
+    private Object sourceKey() {
         if (source instanceof SharedSubscription.Source shared) {
             return shared.data(); // Not the seat, because a route may give each guest a random key.
         }
         NamedPublisher named = named();
-        return named == null ? null : named.sourceKey();
+        return named == null ? source : named.sourceKey();
     }
 
     private @Nullable NamedPublisher named() {

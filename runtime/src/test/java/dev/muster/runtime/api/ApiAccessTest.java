@@ -226,9 +226,12 @@ class ApiAccessTest {
         awaitRenewal(shop.open(
                 "",
                 rules -> rules.requestContext(
-                        caller -> RequestContext.of("role", checks.incrementAndGet() < 4 ? "admin" : "guest"))));
+                        caller -> RequestContext.of("role", checks.incrementAndGet() < 4 ? "admin" : "guest")
+                                .with("correlation", "c" + checks))));
 
-        assertThat(checks).hasValue(4);
+        assertThat(checks)
+                .as("one run to open the watch, and two for each check")
+                .hasValue(5);
     }
 
     private static void awaitRenewal(ApiHandler api) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.crdt.Presence;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.View;
 import dev.muster.runtime.live.Tally;
 import dev.muster.sharding.FeedPosition;
 import java.io.IOException;
@@ -12,7 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.SubmissionPublisher;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
@@ -32,13 +35,19 @@ class StreamAccessTest {
     private static final AtomicReference<EventsHandler> ROUTE = new AtomicReference<>();
     private static final AtomicInteger RUNS = new AtomicInteger();
 
+    private static final View<Row> ROWS = View.ofEvents(
+                    "rows", Tally.class, Row.class, (id, total) -> Optional.of(new Row(id)))
+            .index(Row::owner);
     private static Node node;
+
+    record Row(String owner) {}
 
     @BeforeAll
     static void start(@TempDir Path data) {
         node = Node.named("access")
                 .data(data)
                 .topics()
+                .view(ROWS)
                 .entity(Tally.class, Tally::new)
                 .web(
                         0,
@@ -63,6 +72,9 @@ class StreamAccessTest {
             case "watch" -> ServerSentEvents.of(node.entity(Tally.class, user).watch(new Tally.Get()));
             case "feed" -> ServerSentEvents.of(node.eventsOf(Tally.class, user), FeedPosition.START);
             case "topic" -> ServerSentEvents.of(node.topic(user, String.class));
+            case "bounded" -> ServerSentEvents.valueOf(node.boundedCounters().get(user));
+            case "view" ->
+                ServerSentEvents.of(node.view(ROWS).where(Row::owner).is(user).watch(10));
             case "value" -> ServerSentEvents.valueOf(node.counters().get(user));
             default -> ServerSentEvents.joining(node.presence(user), "guest" + RUNS.get());
         };
@@ -77,7 +89,7 @@ class StreamAccessTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"watch", "feed", "topic", "value", "room"})
+    @ValueSource(strings = {"watch", "feed", "topic", "value", "bounded", "view", "room"})
     void a_stream_lasts_until_its_route_returns_another_source(String kind) throws IOException {
         serve(kind, "ann");
         try (StreamSocket client = connect("")) {
@@ -114,6 +126,14 @@ class StreamAccessTest {
                 second.next("data: ");
                 assertThat(room.list()).containsAll(before);
             }
+        }
+    }
+
+    @Test
+    void a_stream_is_renewed_once_its_route_has_replaced_its_publisher() throws IOException {
+        ROUTE.set(request -> ServerSentEvents.of(new SubmissionPublisher<String>()));
+        try (StreamSocket client = connect("")) {
+            assertThat(client.next("event: ")).isEqualTo("renew");
         }
     }
 
