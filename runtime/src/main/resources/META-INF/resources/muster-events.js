@@ -269,12 +269,12 @@ async function openStream(url, { lastEventId, source }, options, signal) {
     }
   }
   const get = (parameter) => overHttp(address, { headers: { ...headers, Accept: EVENT_STREAM + parameter }, signal }, options);
-  const fallBack = async (reason) => ({ response: await get(`; muster-fallback=${reason}`) }); // The node counts it.
+  const fallBack = async (reason) => ({ response: await get(`; muster-source=1; muster-fallback=${reason}`) }); // The node counts it.
   if (options.socket === false || options.headers) {
     return { response: await get("") };
   }
   for (let offers = 1; ; offers++) {
-    const first = await get("; muster-socket=1");
+    const first = await get("; muster-source=1; muster-socket=1");
     if (first.status !== 204) {
       return { response: first };
     }

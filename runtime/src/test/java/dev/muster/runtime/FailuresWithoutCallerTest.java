@@ -131,6 +131,16 @@ class FailuresWithoutCallerTest {
     }
 
     @Test
+    void every_rejected_stored_message_is_logged() {
+        try (ApplicationKit app = ApplicationKit.of(shop(), 1)) {
+            IntStream.range(0, 30).forEach(i -> app.entity(Cart.class, "c").await(new Cart.PayBy("outbox")));
+            app.advance(Duration.ofSeconds(30));
+
+            assertThat(log.messages()).hasSize(30);
+        }
+    }
+
+    @Test
     void a_flood_is_logged_ten_times_a_minute() {
         try (ApplicationKit app = ApplicationKit.of(shop(), 1)) {
             for (int minute = 0; minute < 2; minute++) {

@@ -19,6 +19,7 @@ import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
@@ -227,13 +228,19 @@ final class Connection extends ChannelInboundHandlerAdapter implements ResponseC
                 HttpUtil.getContentLength(request, -1L),
                 server.settings().maxBodyBytes(),
                 server.service().admit(parsed, isOverLimit).open(address));
-        isWatchedWhileIdle =
-                request.headers().get(HttpHeaderNames.USER_AGENT, "").startsWith("Java-http-client/");
+        isWatchedWhileIdle = isFromJdkClient(request.headers());
         supportsChunks = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
         isLastRequest |= !supportsChunks || !HttpUtil.isKeepAlive(request);
         if (HttpUtil.is100ContinueExpected(request)) {
             channel.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
         }
+    }
+
+    /** An application can replace the agent of Muster's client, but not these other headers. */
+    private static boolean isFromJdkClient(HttpHeaders headers) {
+        return headers.get(HttpHeaderNames.USER_AGENT, "").startsWith("Java-http-client/")
+                || (headers.contains("Muster-Timeout-Ms")
+                        && headers.contains("Accept", "application/json, application/problem+json", false));
     }
 
     private List<X509Certificate> peerCertificates() {

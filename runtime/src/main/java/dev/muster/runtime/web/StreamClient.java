@@ -42,7 +42,8 @@ public record StreamClient(Function<String, @Nullable String> headers, Function<
     private SourceMarks.Frequency marking() {
         String accept = headers.apply("Accept");
         if (accept != null && accept.contains("; muster-")) {
-            return SourceMarks.Frequency.ONCE;
+            // An earlier version of the script would take the mark for a position.
+            return accept.contains("muster-source=1") ? SourceMarks.Frequency.ONCE : SourceMarks.Frequency.NEVER;
         }
         return isBrowser() ? SourceMarks.Frequency.ALWAYS : SourceMarks.Frequency.NEVER;
     }

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StreamAccessTest {
     private static final Duration OFTEN = Duration.ofMillis(20);
     private static final String BROWSER = "User-Agent: Mozilla/5.0";
-    private static final String SCRIPT = "Accept: text/event-stream; muster-fallback=offer";
+    private static final String SCRIPT = "Accept: text/event-stream; muster-source=1; muster-fallback=offer";
     private static final AtomicReference<EventsHandler> ROUTE = new AtomicReference<>();
     private static final AtomicInteger RUNS = new AtomicInteger();
 
@@ -191,6 +191,12 @@ class StreamAccessTest {
 
         assertThat(request.header("Last-Event-ID")).hasValue("1");
         assertThat(FeedPosition.parse(mark)).hasToString("1");
+    }
+
+    @Test
+    void an_earlier_script_gets_only_plain_positions() throws IOException {
+        assertThat(firstMarkOfAnn("Accept: text/event-stream; muster-fallback=offer"))
+                .isEqualTo("2");
     }
 
     @Test

@@ -85,10 +85,10 @@ public final class RequestRejector {
     }
 
     /** Counts and logs a rejection that neither a caller nor a rejection handler receives. */
-    public void reportUnhandledRejection(Logger log, Supplier<String> description) {
+    void reportUnhandledRejection(Supplier<String> description) {
         counters.unhandledRejections.increment();
         if (rejectionLog.tryAcquire(platform.currentTimeMillis())) {
-            log.warn("{}", description.get());
+            LOG.warn("{}", description.get());
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
@@ -14,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * One input of an entity, from its handler until its reply. It holds what belongs to that input alone: its span and
@@ -22,7 +20,6 @@ import org.slf4j.Logger;
  * or has to wait. Not thread safe.
  */
 public class Turn {
-    private static final Logger LOG = OneLineLogger.of(RequestRejector.class);
 
     /** The delay before an input is tried again when its result cannot be stored yet. A rollout takes minutes. */
     private static final Duration ROLLOUT_DELAY = Duration.ofSeconds(5);
@@ -224,11 +221,9 @@ public class Turn {
         EntityMailbox mailbox = instance.mailbox();
         mailbox.entities()
                 .rejector()
-                .reportUnhandledRejection(
-                        LOG,
-                        () -> mailbox.label() + " has rejected "
-                                + (request == null ? "an input" : "[" + request.getSimpleName() + "]")
-                                + ", which has no caller: [" + reason + "]");
+                .reportUnhandledRejection(() -> mailbox.label() + " has rejected "
+                        + (request == null ? "an input" : "[" + request.getSimpleName() + "]")
+                        + ", which has no caller: [" + reason + "]");
     }
 
     final void observe(@Nullable ObservedActivity activity) {

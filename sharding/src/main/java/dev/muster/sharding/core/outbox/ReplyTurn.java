@@ -76,15 +76,15 @@ final class ReplyTurn extends Turn {
                 String advice = relay.isForwarder()
                         ? "the consumer skips it and continues"
                         : "register a handler with onRejected(...) to react to this";
-                instance()
-                        .mailbox()
-                        .entities()
-                        .rejector()
-                        .reportUnhandledRejection(
-                                LOG,
-                                () -> message.to() + " has rejected the message ["
-                                        + message.message().name() + "] from " + relay.self() + ": [" + reason + "]; "
-                                        + advice);
+                instance().mailbox().entities().counters().unhandledRejections.increment();
+                // Each is logged, because nothing else remains of the stored message.
+                LOG.warn(
+                        "{} has rejected the message [{}] from {}: [{}]; {}",
+                        message.to(),
+                        message.message().name(),
+                        relay.self(),
+                        reason,
+                        advice);
                 outbox.onReply(message);
             }
         } else if (notice instanceof InboxNotice.Challenge challenge
