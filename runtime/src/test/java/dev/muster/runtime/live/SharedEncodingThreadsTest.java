@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -36,9 +37,10 @@ class SharedEncodingThreadsTest {
                 .data(data)
                 .entity(Tally.class, Tally::new)
                 .start()) {
-            List<Recorder<ServerSentEvent>> streams = Stream.generate(() -> Recorder.of(
-                            slow.eventsOf(node.entity(Tally.class, "t").watch(new Tally.Get()))
-                                    .open(null)))
+            List<Recorder<ServerSentEvent>> streams = Stream.generate(() -> Recorder.of(slow.eventsOf(
+                                    node.entity(Tally.class, "t").watch(new Tally.Get()),
+                                    () -> CompletableFuture.completedStage(true))
+                            .open(null)))
                     .limit(100L * FIRST_TIER)
                     .toList();
 
