@@ -101,7 +101,7 @@ class ShardingLayersTest {
             client:                 spi.WorkflowRuntime
             micrometer:             foundation.observation
             spring:                 cluster.release.ApplicationStart foundation.json.ProblemType
-            spring:                 foundation.json.FailureProblem
+            spring:                 foundation.json.FailureProblem foundation.request.UnkeyedAsk
             spring:                 testkit.simulation.CurrentSimulation
             benchmarks:             cluster.placement foundation.subscription.TopicEntity
             """);

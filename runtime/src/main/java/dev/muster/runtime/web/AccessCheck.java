@@ -23,6 +23,11 @@ record AccessCheck(Callable<CompletionStage<Boolean>> verdict, Executor executor
 
     private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);
 
+    /** Returns a check that passes if both do. Both start on this check's executor. */
+    AccessCheck and(AccessCheck other) {
+        return new AccessCheck(() -> verdict.call().thenCombine(other.verdict.call(), Boolean::logicalAnd), executor);
+    }
+
     /** The checks of one stream. Thread safe. */
     static final class Schedule {
         private final AccessCheck check;

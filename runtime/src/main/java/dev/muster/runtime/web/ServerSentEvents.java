@@ -217,7 +217,7 @@ public final class ServerSentEvents {
     }
 
     /**
-     * Returns these events with another maximum time between two access checks of an open stream. A node checks by {@linkplain EventsHandler#open running the route again}. A Spring controller's stream ends with {@code renew} instead, and after this call it does so for every client, not only for browsers. A server that calls {@link #open} itself must do its own checks.
+     * Returns these events with another maximum time between two access checks of an open stream. A node checks by {@linkplain EventsHandler#open running the route again}. Spring checks the request's session instead. After this call, a Spring controller's stream without a session ends with {@code renew} at each interval, for every client and publisher. A server that calls {@link #open} itself must do its own checks.
      *
      * @param interval 1 ms to 100 days; one minute by default
      * @throws IllegalArgumentException if the interval is out of range
@@ -239,6 +239,10 @@ public final class ServerSentEvents {
 
     ServerSentEvents checkedBy(AccessCheck newCheck) {
         return new ServerSentEvents(source, resumable, encoding, newCheck, checkInterval);
+    }
+
+    ServerSentEvents alsoCheckedBy(AccessCheck other) {
+        return checkedBy(check == null ? other : check.and(other));
     }
 
     private ServerSentEvents withSource(SharedSubscription.Source shared) {

@@ -1,6 +1,8 @@
 package dev.muster.runtime.web;
 
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
@@ -14,15 +16,27 @@ import org.jspecify.annotations.Nullable;
  */
 public record StreamClient(Function<String, @Nullable String> headers, Function<String, @Nullable String> query) {
     /**
-     * Opens a stream whose request cannot be run again, because a web framework's filters have checked it. The client has to repeat the request instead, which by default only a browser or a client with cookies is expected to do.
+     * Opens a stream whose request cannot be run again, because a web framework's filters have checked it. A session is checked in place, because a repeated request would keep it from expiring.
+     *
+     * @param sessionCheck returns whether the request's session is unchanged; null if it has none
      */
-    public Flow.Publisher<ServerSentEvent> openBehindFilters(ServerSentEvents events, Executor pool) {
-        boolean mustRenew = isBrowser() || headers.apply("Cookie") != null || events.hasOwnCheckInterval();
-        return open(
-                mustRenew
-                        ? events.checkedBy(new AccessCheck(() -> CompletableFuture.completedStage(false), pool))
-                        : events,
-                /* isOnSocket= */ false);
+    public Flow.Publisher<ServerSentEvent> openBehindFilters(
+            ServerSentEvents events,
+            boolean hasPrincipal,
+            @Nullable Callable<CompletionStage<Boolean>> sessionCheck,
+            Executor pool) {
+        ServerSentEvents checked = events;
+        if (sessionCheck != null) {
+            checked = events.alsoCheckedBy(new AccessCheck(sessionCheck, pool));
+        } else if (mustRenew(events, hasPrincipal)) {
+            checked = events.checkedBy(new AccessCheck(() -> CompletableFuture.completedStage(false), pool));
+        }
+        return open(checked, /* isOnSocket= */ false);
+    }
+
+    /** A program may not reconnect, and an application's own publisher would start over. */
+    boolean mustRenew(ServerSentEvents events, boolean hasPrincipal) {
+        return events.hasOwnCheckInterval() || (hasPrincipal && isBrowser() && !events.hasOwnPublisher());
     }
 
     Flow.Publisher<ServerSentEvent> open(ServerSentEvents events, boolean isOnSocket) {

@@ -1,6 +1,7 @@
 package dev.muster.spring.api;
 
 import dev.muster.runtime.api.Caller;
+import dev.muster.spring.sse.SignedInUsers;
 import java.net.InetAddress;
 import java.security.Principal;
 import java.security.cert.X509Certificate;
@@ -42,7 +43,7 @@ record Peer(@Nullable InetAddress address, Map<String, List<String>> forwardingH
         if (certificates != null) {
             caller = caller.withCertificates(List.of(certificates));
         }
-        String name = principal == null || SecuritySupport.isAnonymous(principal) ? null : principal.getName();
+        String name = principal == null || SignedInUsers.isAnonymous(principal) ? null : principal.getName();
         return name == null ? caller : caller.withPrincipal(name);
     }
 }

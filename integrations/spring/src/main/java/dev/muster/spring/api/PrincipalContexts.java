@@ -2,6 +2,7 @@ package dev.muster.spring.api;
 
 import dev.muster.sharding.RequestContext;
 import dev.muster.spring.RequestContextResolver;
+import dev.muster.spring.sse.SignedInUsers;
 import java.security.Principal;
 import java.util.Objects;
 import java.util.Optional;
@@ -29,7 +30,7 @@ final class PrincipalContexts implements SmartInitializingSingleton {
     /** Throws whatever the resolver throws. */
     RequestContext contextOf(@Nullable Principal principal) {
         RequestContextResolver present = resolver.get().orElse(null);
-        return present == null || principal == null || SecuritySupport.isAnonymous(principal)
+        return present == null || principal == null || SignedInUsers.isAnonymous(principal)
                 ? RequestContext.empty()
                 : Objects.requireNonNull(present.contextOf(principal), "the RequestContextResolver returned null");
     }

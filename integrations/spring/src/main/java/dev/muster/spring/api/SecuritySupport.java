@@ -1,8 +1,6 @@
 package dev.muster.spring.api;
 
 import jakarta.servlet.http.HttpServletRequest;
-import java.security.Principal;
-import org.springframework.security.authentication.AnonymousAuthenticationToken;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.web.context.RequestAttributeSecurityContextRepository;
 import org.springframework.util.ClassUtils;
@@ -13,11 +11,6 @@ final class SecuritySupport {
             "org.springframework.security.web.SecurityFilterChain", SecuritySupport.class.getClassLoader());
 
     private SecuritySupport() {}
-
-    /** WebFlux reports the placeholder for an anonymous user as a principal. */
-    static boolean isAnonymous(Principal principal) {
-        return IS_PRESENT && principal instanceof AnonymousAuthenticationToken;
-    }
 
     /**
      * Keeps the caller authenticated for the dispatch that writes the response. Hand-written token filters usually skip

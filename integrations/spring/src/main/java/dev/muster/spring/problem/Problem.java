@@ -22,10 +22,13 @@ import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.foundation.json.FailureProblem;
 import dev.muster.sharding.foundation.json.FailureProblem.Place;
 import dev.muster.sharding.foundation.json.ProblemType;
+import dev.muster.sharding.foundation.request.UnkeyedAsk;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +44,7 @@ import org.springframework.http.HttpStatus;
 record Problem(
         int status, String outcome, String detail, @Nullable String code, Throwable failure) {
     private static final Logger LOG = OneLineLogger.of(Problem.class);
+    private static final String KEY_IGNORED = "Muster-Key-Ignored";
     private static final int MAX_REASON_CHARS = 1000;
 
     /** What is sent to the client. */
@@ -135,6 +139,14 @@ record Problem(
                         Map.of("Content-Type", RetryStream.MEDIA_TYPE, "Cache-Control", "no-store"),
                         RetryStream.body(new String(body(), StandardCharsets.UTF_8)))
                 : new Response(status, headers(), body());
+    }
+
+    /** Keeps a page from repeating a keyed call whose ask had no key, and so could take effect twice. */
+    void markIgnoredKey(Function<String, @Nullable String> requestHeader, BiConsumer<String, String> addHeader) {
+        if (requestHeader.apply("Idempotency-Key") != null && UnkeyedAsk.marks(failure)) {
+            addHeader.accept(KEY_IGNORED, "1");
+            addHeader.accept("Access-Control-Expose-Headers", KEY_IGNORED);
+        }
     }
 
     Map<String, String> headers() {

@@ -6,7 +6,6 @@ import org.springframework.core.Ordered;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.http.server.reactive.ServerHttpResponse;
-import org.springframework.web.reactive.HandlerMapping;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebExceptionHandler;
 import reactor.core.publisher.Mono;
@@ -39,10 +38,7 @@ final class ReactiveProblemHandler implements WebExceptionHandler, Ordered {
         byte[] body = sent.body();
         response.setStatusCode(HttpStatusCode.valueOf(sent.status()));
         sent.headers().forEach(response.getHeaders()::set);
-        IgnoredKeys.mark(
-                exchange.getAttribute(HandlerMapping.BEST_MATCHING_HANDLER_ATTRIBUTE),
-                request.getHeaders()::getFirst,
-                response.getHeaders()::add);
+        problem.markIgnoredKey(request.getHeaders()::getFirst, response.getHeaders()::add);
         response.getHeaders().setContentLength(body.length);
         return response.writeWith(Mono.just(response.bufferFactory().wrap(body)));
     }

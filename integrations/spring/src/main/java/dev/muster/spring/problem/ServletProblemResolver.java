@@ -41,7 +41,7 @@ final class ServletProblemResolver implements HandlerExceptionResolver, Ordered 
             response.resetBuffer();
             response.setStatus(sent.status());
             sent.headers().forEach(response::setHeader);
-            IgnoredKeys.mark(handler, request::getHeader, response::addHeader);
+            problem.markIgnoredKey(request::getHeader, response::addHeader);
             response.setContentLength(body.length);
             out.write(body);
         } catch (IOException | IllegalStateException unwritable) {

@@ -10,8 +10,11 @@ import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.runtime.web.StreamClient;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.SmartLifecycle;
 
@@ -31,8 +34,12 @@ final class ClientStreams implements SmartLifecycle, DisposableBean {
         this.writers = new EventWriters(count -> keepAlive, stallTimeout, memory, threads);
     }
 
-    Flow.Publisher<ServerSentEvent> open(ServerSentEvents source, StreamClient client) {
-        return client.openBehindFilters(source, writers.pool());
+    Flow.Publisher<ServerSentEvent> open(
+            ServerSentEvents source,
+            StreamClient client,
+            boolean hasPrincipal,
+            @Nullable Callable<CompletionStage<Boolean>> sessionCheck) {
+        return client.openBehindFilters(source, hasPrincipal, sessionCheck, writers.pool());
     }
 
     EventWriter create(EventSink sink) {

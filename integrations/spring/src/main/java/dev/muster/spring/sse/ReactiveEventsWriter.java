@@ -22,6 +22,9 @@ import org.springframework.http.codec.ServerCodecConfigurer;
 import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.http.server.reactive.ServerHttpResponse;
 import org.springframework.web.reactive.config.WebFluxConfigurer;
+import org.springframework.web.server.ServerWebExchange;
+import org.springframework.web.server.WebFilter;
+import org.springframework.web.server.WebFilterChain;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
 import reactor.core.publisher.Mono;
@@ -31,11 +34,21 @@ import reactor.core.publisher.Sinks;
  * Writes {@link ServerSentEvents} for WebFlux. As a message writer, it also serves those inside a {@code Mono}, a
  * {@code ResponseEntity} or a {@code ServerResponse}.
  */
-public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentEvents>, WebFluxConfigurer {
-    private final ClientStreams streams;
+public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentEvents>, WebFluxConfigurer, WebFilter {
+    private static final String EXCHANGE = ReactiveEventsWriter.class.getName() + ".exchange";
 
-    ReactiveEventsWriter(ClientStreams streams) {
+    private final ClientStreams streams;
+    private final ReactiveSessions sessions;
+
+    ReactiveEventsWriter(ClientStreams streams, ReactiveSessions sessions) {
         this.streams = streams;
+        this.sessions = sessions;
+    }
+
+    /** WebFlux does not pass the exchange to a message writer. This filter is unordered, so it follows Spring Security's. */
+    @Override
+    public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
+        return chain.filter(exchange).contextWrite(context -> context.put(EXCHANGE, exchange));
     }
 
     @Override
@@ -79,7 +92,21 @@ public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentE
     /** Streams events as the body of a response. */
     public Mono<Void> send(ServerSentEvents source, ServerHttpRequest request, ServerHttpResponse response) {
         StreamClient client = new StreamClient(request.getHeaders()::getFirst, request.getQueryParams()::getFirst);
-        return send(streams.open(source, client), response);
+        return Mono.deferContextual(context -> context.hasKey(EXCHANGE)
+                        ? open(source, client, context.get(EXCHANGE))
+                        : Mono.just(streams.open(source, client, /* hasPrincipal= */ false, null)))
+                .flatMap(events -> send(events, response));
+    }
+
+    private Mono<Flow.Publisher<ServerSentEvent>> open(
+            ServerSentEvents source, StreamClient client, ServerWebExchange exchange) {
+        return exchange.getPrincipal()
+                .filter(principal -> !SignedInUsers.isAnonymous(principal))
+                .hasElement()
+                .flatMap(hasPrincipal -> exchange.getSession()
+                        .map(session -> streams.open(source, client, hasPrincipal, sessions.checkOf(session)))
+                        // An application can disable sessions with a manager that returns none.
+                        .switchIfEmpty(Mono.fromSupplier(() -> streams.open(source, client, hasPrincipal, null))));
     }
 
     private Mono<Void> send(Flow.Publisher<ServerSentEvent> events, ReactiveHttpOutputMessage response) {

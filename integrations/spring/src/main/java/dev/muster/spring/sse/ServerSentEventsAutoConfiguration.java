@@ -16,6 +16,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import org.springframework.util.function.SingletonSupplier;
+import org.springframework.web.server.session.WebSessionManager;
 
 /** Lets the controllers of the application's web stack return {@code ServerSentEvents}. */
 @AutoConfiguration
@@ -66,8 +67,10 @@ final class ServerSentEventsAutoConfiguration {
     @ConditionalOnClass(name = "org.springframework.web.reactive.config.WebFluxConfigurer")
     static final class Reactive {
         @Bean
-        ReactiveEventsWriter musterEventsWriter(ClientStreams streams) {
-            return new ReactiveEventsWriter(streams);
+        ReactiveEventsWriter musterEventsWriter(ClientStreams streams, ObjectProvider<WebSessionManager> sessions) {
+            return new ReactiveEventsWriter(
+                    streams,
+                    new ReactiveSessions(SingletonSupplier.of(() -> Optional.ofNullable(sessions.getIfUnique()))));
         }
     }
 }

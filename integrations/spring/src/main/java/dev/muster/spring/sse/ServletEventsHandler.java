@@ -87,8 +87,11 @@ public final class ServletEventsHandler implements AsyncHandlerMethodReturnValue
             throws Exception {
         HttpServletRequest request = requireNonNull(webRequest.getNativeRequest(HttpServletRequest.class));
         HttpServletResponse response = requireNonNull(webRequest.getNativeResponse(HttpServletResponse.class));
-        Flow.Publisher<ServerSentEvent> events =
-                streams.open(source, new StreamClient(request::getHeader, request::getParameter));
+        Flow.Publisher<ServerSentEvent> events = streams.open(
+                source,
+                new StreamClient(request::getHeader, request::getParameter),
+                request.getUserPrincipal() != null,
+                ServletSessions.checkOf(request));
 
         response.setContentType(MediaType.TEXT_EVENT_STREAM_VALUE);
         response.setCharacterEncoding("UTF-8");

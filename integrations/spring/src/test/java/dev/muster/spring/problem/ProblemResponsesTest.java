@@ -10,6 +10,7 @@ import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.WriteFailed;
+import dev.muster.sharding.foundation.request.UnkeyedAsk;
 import dev.muster.spring.Entities;
 import dev.muster.spring.EntityComponent;
 import dev.muster.spring.NodeCustomizer;
@@ -138,8 +139,8 @@ class ProblemResponsesTest {
         }
 
         @ParameterizedTest
-        @ValueSource(strings = {"/keyed", "/ignoring/a"})
-        void a_timeout_invites_a_retry_only_if_the_controller_takes_the_key(String path) throws Exception {
+        @ValueSource(strings = {"/keyed/a", "/ignoring"})
+        void a_timeout_invites_a_retry_only_if_its_ask_had_a_key(String path) throws Exception {
             URI uri =
                     URI.create("http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + path);
 
@@ -152,7 +153,7 @@ class ProblemResponsesTest {
 
             assertThat(response.statusCode()).isEqualTo(504);
             assertThat(response.headers().firstValue("Muster-Key-Ignored").isEmpty())
-                    .isEqualTo(path.equals("/keyed"));
+                    .isEqualTo(path.equals("/keyed/a"));
         }
 
         private HttpResponse<String> get(String path) throws Exception {
@@ -228,15 +229,20 @@ class ProblemResponsesTest {
             throw new Overloaded("1000 asks are waiting");
         }
 
-        @PostMapping("/keyed")
-        CompletionStage<String> keyed(@RequestHeader("Idempotency-Key") String key) {
-            return ignoring(key);
+        @PostMapping("/keyed/{id}")
+        CompletionStage<String> keyed(@PathVariable("id") String id) {
+            return CompletableFuture.failedStage(timeout(id));
         }
 
-        @PostMapping("/ignoring/{id}")
-        CompletionStage<String> ignoring(@PathVariable("id") String id) {
-            return CompletableFuture.failedStage(
-                    new AskTimeout(new AskTimeout.Circumstances(id, "Book", Duration.ZERO, "1", null, "")));
+        @PostMapping("/ignoring")
+        CompletionStage<String> ignoring(@RequestHeader("Idempotency-Key") String key) {
+            AskTimeout failure = timeout(key);
+            failure.addSuppressed(new UnkeyedAsk());
+            return CompletableFuture.failedStage(failure);
+        }
+
+        private static AskTimeout timeout(String id) {
+            return new AskTimeout(new AskTimeout.Circumstances(id, "Book", Duration.ZERO, "1", null, ""));
         }
 
         @GetMapping("/coded")

@@ -6,6 +6,7 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.spring.EntityComponent;
 import dev.muster.spring.NodeCustomizer;
+import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -17,16 +18,20 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.http.ResponseEntity;
+import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
+import org.springframework.security.core.context.SecurityContextImpl;
 import org.springframework.security.crypto.bcrypt.BCryptPasswordEncoder;
 import org.springframework.security.crypto.password.PasswordEncoder;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.WebSession;
+import reactor.core.publisher.Mono;
 
 /** An application that runs unchanged on both web stacks. */
 @EnableAutoConfiguration
-@Import({Scoreboard.Match.class, Scoreboard.Endpoints.class})
+@Import({Scoreboard.Match.class, Scoreboard.Endpoints.class, Scoreboard.Sessions.class})
 class Scoreboard {
     /** The default strength would cost a tenth of a second for each request. */
     static final PasswordEncoder PASSWORDS = new BCryptPasswordEncoder(4);
@@ -119,6 +124,34 @@ class Scoreboard {
         void record(Exception failure) throws Exception {
             failures.add(failure);
             throw failure;
+        }
+    }
+
+    @RestController
+    static class Sessions {
+        @GetMapping("/SERVLET/{change}")
+        void change(@PathVariable String change, HttpServletRequest request) {
+            switch (change) {
+                case "invalidate" -> request.getSession().invalidate();
+                case "rotate" -> request.changeSessionId();
+                case "expire" -> request.getSession().setMaxInactiveInterval(1);
+                default -> request.getSession().setAttribute("SPRING_SECURITY_CONTEXT", signIn(change));
+            }
+        }
+
+        @GetMapping("/REACTIVE/{change}")
+        Mono<Void> change(@PathVariable String change, WebSession session) {
+            return switch (change) {
+                case "invalidate" -> session.invalidate();
+                case "rotate" -> session.changeSessionId();
+                case "expire" -> Mono.fromRunnable(() -> session.setMaxIdleTime(Duration.ofSeconds(1)));
+                default ->
+                    Mono.fromRunnable(() -> session.getAttributes().put("SPRING_SECURITY_CONTEXT", signIn(change)));
+            };
+        }
+
+        private static SecurityContextImpl signIn(String user) {
+            return new SecurityContextImpl(UsernamePasswordAuthenticationToken.authenticated(user, "", List.of()));
         }
     }
 

@@ -70,6 +70,7 @@ class ServerSentEventsTest {
                                     "server.address=127.0.0.1",
                                     "server.tomcat.connection-timeout=10s",
                                     "server.tomcat.threads.max=10",
+                                    "server.tomcat.background-processor-delay=1s",
                                     // The Spring guide recommends this for WebFlux. 200 is the default.
                                     "server.tomcat.processor-cache=" + (stack == Stack.REACTIVE ? 0 : 200),
                                     "shop.secured=true",
@@ -133,6 +134,32 @@ class ServerSentEventsTest {
     @EnumSource
     void a_client_has_to_repeat_its_request_for_an_access_check(Stack stack) throws IOException {
         assertThat(get(stack, "/checked/" + stack).next("event")).isEqualTo("renew");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_stream_lasts_until_its_session_is_invalidated(Stack stack) throws IOException {
+        assertStreamLastsUntil(stack, "invalidate");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_stream_lasts_until_its_session_has_another_id(Stack stack) throws IOException {
+        assertStreamLastsUntil(stack, "rotate");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_stream_lasts_until_its_session_has_another_user(Stack stack) throws IOException {
+        assertStreamLastsUntil(stack, "bob");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_session_expires_despite_its_stream(Stack stack) throws IOException {
+        List<String> cookie = assertStreamLastsUntil(stack, "expire");
+
+        assertThat(new Client(stack, "GET /checked/session", cookie).head).containsAnyOf("HTTP/1.1 401", "/login");
     }
 
     @ParameterizedTest
@@ -282,6 +309,27 @@ class ServerSentEventsTest {
         assertThat(CompletableFuture.runAsync(contexts.get(stack)::close)).succeedsWithin(PATIENCE);
 
         assertThat(client.readToEnd()).doesNotContain("failed");
+    }
+
+    /** Returns the session's cookie header. */
+    private List<String> assertStreamLastsUntil(Stack stack, String change) throws IOException {
+        List<String> cookie = get(stack, "/" + stack + "/ann")
+                .head
+                .lines()
+                .filter(line -> line.startsWith("Set-Cookie:"))
+                .map(line -> line.substring("Set-".length(), line.indexOf(';')))
+                .toList();
+        Client client = new Client(stack, "GET /checked/session", cookie);
+        // Several checks pass between these keep-alive comments.
+        for (int comments = 0; comments < 3; comments++) {
+            client.next("");
+        }
+
+        assertThat(new Client(stack, "GET /" + stack + "/" + change, cookie).head)
+                .contains(" 200");
+
+        assertThat(client.next("event")).isEqualTo("renew");
+        return cookie;
     }
 
     private Node node(Stack stack) {
