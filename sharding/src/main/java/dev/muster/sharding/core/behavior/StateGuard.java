@@ -57,7 +57,7 @@ public final class StateGuard {
         }
         mayHaveUnseenChanges |= before.isPartial();
         hasUnstoredChanges |= before.hasChanged();
-        if (before.isLarge() && !hasUnstoredChanges && !isQuery()) {
+        if (before.isLarge() && !before.hasStructure() && !hasUnstoredChanges && !isQuery()) {
             hasUnstoredChanges = committedState.get() != state; // The encoding lacks what onActivate has prepared.
             queries = new HashSet<>(queries);
             queries.add(request);

@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +45,7 @@ public final class StateMemento {
     private final boolean isBounded;
     private long remainingElements = MAX_ELEMENTS;
     private boolean isLarge;
+    private boolean hasStructure;
 
     /** An element must be restored before a collection hashes or sorts it, and both before a conversion is compared. */
     private enum Stage {
@@ -80,6 +83,11 @@ public final class StateMemento {
     /** Returns whether a bounded memento skips a part of this state. */
     public boolean isLarge() {
         return isLarge;
+    }
+
+    /** Returns whether the state has transient fields, sorted collections or shared objects, which a decoded copy may lack. */
+    public boolean hasStructure() {
+        return hasStructure || !withTransients.isEmpty();
     }
 
     public boolean isPartial() {
@@ -237,7 +245,9 @@ public final class StateMemento {
         if (visited == null) {
             visited = Collections.newSetFromMap(new IdentityHashMap<>(4));
         }
-        return visited.add(value);
+        boolean isFirst = visited.add(value);
+        hasStructure |= !isFirst || value instanceof SortedMap || value instanceof SortedSet;
+        return isFirst;
     }
 
     private void add(Part part) {

@@ -33,6 +33,7 @@ class StateMementoTest {
         board.best.put(5L, "ann");
         StateMemento memento = StateMemento.of(List.of(board), false);
         assertThat(memento.hasChanged()).isFalse();
+        assertThat(memento.hasStructure()).isTrue();
         board.total = 7;
         board.best.put(7L, "bob");
         board.best = Map.of();
