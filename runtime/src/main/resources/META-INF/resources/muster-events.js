@@ -46,8 +46,8 @@ export function listen(url, handlers, options = {}) {
   let position = {};
   let attempt, timer;
   const self = { href: address.href, stop };
-  // A page that listens again after a refusal does not expect the first stream to return.
-  refusedStreams.forEach((earlier) => earlier.href === self.href && earlier.stop());
+  // A page that listens again after a sign-in does not expect its refused stream to return.
+  const replaced = [...refusedStreams].filter((earlier) => earlier.href === self.href);
 
   function notify(name, getArgument = () => {}) {
     try {
@@ -77,6 +77,7 @@ export function listen(url, handlers, options = {}) {
         disconnect();
         isRefused = true;
         refusedStreams.add(self);
+        replaced.length = 0;
         if (refusalStatus !== response.status) { // Otherwise a handler that calls `reconnect` would never end.
           refusalStatus = response.status;
           notify("disconnected");
@@ -90,6 +91,7 @@ export function listen(url, handlers, options = {}) {
         backoffMillis = MIN_BACKOFF_MILLIS;
         refusalStatus = null;
         refusedStreams.delete(self);
+        replaced.splice(0).forEach((earlier) => earlier.stop());
         if (isRenewal !== true) {
           notify("connected");
         }

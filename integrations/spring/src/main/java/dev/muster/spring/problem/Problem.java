@@ -143,7 +143,8 @@ record Problem(
 
     /** Keeps a page from repeating a keyed call whose ask had no key, and so could take effect twice. */
     void markIgnoredKey(Function<String, @Nullable String> requestHeader, BiConsumer<String, String> addHeader) {
-        if (requestHeader.apply("Idempotency-Key") != null && UnkeyedAsk.marks(failure)) {
+        if (requestHeader.apply("Idempotency-Key") != null
+                && (UnkeyedAsk.marks(failure) || failure instanceof LevelNotReached)) {
             addHeader.accept(KEY_IGNORED, "1");
             addHeader.accept("Access-Control-Expose-Headers", KEY_IGNORED);
         }

@@ -103,9 +103,8 @@ public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentE
         return exchange.getPrincipal()
                 .filter(principal -> !SignedInUsers.isAnonymous(principal))
                 .hasElement()
-                .flatMap(hasPrincipal -> exchange.getSession()
+                .flatMap(hasPrincipal -> sessions.find(exchange)
                         .map(session -> streams.open(source, client, hasPrincipal, sessions.checkOf(session)))
-                        // An application can disable sessions with a manager that returns none.
                         .switchIfEmpty(Mono.fromSupplier(() -> streams.open(source, client, hasPrincipal, null))));
     }
 
