@@ -53,6 +53,7 @@ public final class TypeCodec {
     private volatile @Nullable ObjectWriter markingWriter;
     private volatile @Nullable ValueShape shape;
     private volatile @Nullable Boolean hasBeans;
+    private volatile @Nullable PlainValues plainValues;
 
     /** Creates a codec; {@code description} identifies its values in error messages. */
     TypeCodec(JavaType type, String description) {
@@ -153,7 +154,30 @@ public final class TypeCodec {
      * @throws UnserializableMessage if {@link #encode} would, or if decoding would fail or lose data
      */
     public Cbor encodeForStorage(@Nullable Object value) {
-        return requireReadBackWhole(value, encodeReadable(value)); // Decoding applies the limits of the parser.
+        Cbor encoded = encodeReadable(value);
+        if (!isPlain(value)) {
+            return requireReadBackWhole(value, encoded); // Decoding applies the limits of the parser.
+        }
+        assert isReadBackWhole(value, encoded) : description + " was wrongly taken for a plain value";
+        return encoded;
+    }
+
+    boolean isPlain(@Nullable Object value) {
+        PlainValues cached = plainValues;
+        if (cached == null) {
+            cached = new PlainValues(type);
+            plainValues = cached;
+        }
+        return cached.contains(value);
+    }
+
+    /** With assertions, this makes the full check the oracle for every plain value that a test stores. */
+    private boolean isReadBackWhole(@Nullable Object value, Cbor encoded) {
+        try {
+            return findLoss(value, decode(encoded)).isEmpty();
+        } catch (UnserializableMessage unreadable) {
+            return false;
+        }
     }
 
     boolean hasBeans() {
@@ -225,7 +249,7 @@ public final class TypeCodec {
                         + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
                         + " that can be sent (muster.largest-message) or stored");
             }
-            if (bytes.length > maxUnverifiedBytes) {
+            if (bytes.length > maxUnverifiedBytes && !isPlain(value)) {
                 readAllTokens(bytes);
             }
             return new Cbor(bytes);
