@@ -81,6 +81,11 @@ public final class FrameWriter {
         return Arrays.copyOf(buffer, size);
     }
 
+    /** Ends the frame and returns it. A large last field fills the buffer exactly, which then needs no copy. */
+    public byte[] finish() {
+        return size == buffer.length ? buffer : toBytes();
+    }
+
     private void writeByte(int value) {
         ensureCapacity(1);
         buffer[size++] = (byte) value;

@@ -114,7 +114,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             throw new IllegalArgumentException(
                     "not an envelope: " + message.getClass().getName());
         }
-        return out.toBytes();
+        return out.finish();
     }
 
     private static void writeState(StoredState stored, FrameWriter out) {
