@@ -11,7 +11,9 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Currency;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -23,6 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +57,17 @@ final class PlainValues {
             LocalTime.class,
             byte[].class);
 
+    /** Jackson loses the element type of some other lists, such as a view that is an inner class. */
+    private static final Set<Class<?>> LIST_CLASSES = Stream.of(
+                    ArrayList.class,
+                    List.of().getClass(),
+                    List.of(0).getClass(),
+                    Arrays.asList().getClass(),
+                    Collections.emptyList().getClass(),
+                    Collections.singletonList(0).getClass(),
+                    Collections.unmodifiableList(new ArrayList<>()).getClass())
+            .collect(Collectors.toUnmodifiableSet());
+
     /** These tell their keys apart by {@code equals}, as the decoded ones do. */
     private static final Set<Class<?>> HASHED_CLASSES = Stream.of(
                     HashSet.class,
@@ -68,8 +83,8 @@ final class PlainValues {
 
     private static final Check NEVER = (value, depth) -> false;
 
-    /** A type can contain itself. */
-    private final Map<JavaType, Check> records = new HashMap<>();
+    /** Those of records and sealed types, which can contain themselves. After construction, only {@link #ofLeaf} adds any. */
+    private final Map<JavaType, Check> checks = new HashMap<>();
 
     private final Check root;
 
@@ -115,7 +130,7 @@ final class PlainValues {
         } else if (raw == List.class || raw == Collection.class) {
             Check element = of(type.getContentType());
             return (value, depth) -> value instanceof List<?> list
-                    && value.getClass().getClassLoader() == null
+                    && LIST_CLASSES.contains(value.getClass())
                     && Converters.find(value.getClass()) == null
                     && areAllPlain(list, element, depth);
         } else if (raw == Set.class && isKey(type.getContentType().getRawClass())) {
@@ -131,24 +146,36 @@ final class PlainValues {
         } else if (raw.getTypeParameters().length > 0) {
             return NEVER;
         }
-        return WireNames.isSealedHierarchy(raw) ? ofSealed(raw) : ofRecord(type);
+        return WireNames.isSealedHierarchy(raw)
+                ? checks.computeIfAbsent(type, absent -> ofSealed(raw))
+                : ofRecord(type);
     }
 
+    /** A member is inspected on first use, because there may be hundreds, and some may need an optional library. */
     private Check ofSealed(Class<?> type) {
-        Map<Class<?>, Check> leaves = new HashMap<>();
-        for (Class<?> leaf : WireNames.leafSubtypes(type)) {
-            leaves.put(leaf, leaf.isRecord() ? of(WireCodec.typeFactory().constructType(leaf)) : NEVER);
+        List<Class<?>> leaves = WireNames.leafSubtypes(type);
+        if (leaves.stream().map(WireNames::nameOf).distinct().count() < leaves.size()) {
+            return NEVER;
         }
-        boolean hasNamesakes =
-                leaves.keySet().stream().map(WireNames::nameOf).distinct().count() < leaves.size();
-        return hasNamesakes
-                ? NEVER
-                : (value, depth) -> leaves.getOrDefault(value.getClass(), NEVER).isPlain(value, depth);
+        Map<Class<?>, Check> used = new ConcurrentHashMap<>();
+        Function<Class<?>, Check> inspect = this::ofLeaf;
+        return (value, depth) -> value instanceof Record
+                && leaves.contains(value.getClass())
+                && used.computeIfAbsent(value.getClass(), inspect).isPlain(value, depth);
+    }
+
+    private synchronized Check ofLeaf(Class<?> leaf) {
+        try {
+            return of(WireCodec.typeFactory().constructType(leaf));
+        } catch (RuntimeException | Error failure) {
+            checks.clear(); // Some are incomplete.
+            throw failure;
+        }
     }
 
     private Check ofRecord(JavaType type) {
         Class<?> raw = type.getRawClass();
-        Check known = records.get(type);
+        Check known = checks.get(type);
         if (known != null) {
             return known;
         } else if (!RecordCode.isPlain(raw) || !isWrittenByComponents(type)) {
@@ -156,7 +183,7 @@ final class PlainValues {
         }
         List<FieldCheck> fields = new ArrayList<>();
         Check check = (value, depth) -> value.getClass() == raw && hasPlainFields(value, fields, depth);
-        records.put(type, check);
+        checks.put(type, check);
         for (Component component : Component.listOf(raw)) {
             if (!component.type().isPrimitive() || component.type() == char.class) {
                 fields.add(new FieldCheck(fieldOf(component), of(component.resolveType(type))));
@@ -177,7 +204,7 @@ final class PlainValues {
                     .properties()
                     .forEachRemaining(property -> accessors.put(
                             property.getName(), property.getMember().getMember()));
-        } catch (JsonMappingException unwritable) {
+        } catch (JsonMappingException | LinkageError unwritable) {
             return false;
         }
         List<Component> components = Component.listOf(type.getRawClass());

@@ -13,6 +13,7 @@ import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Currency;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -168,6 +170,13 @@ class PlainValuesTest {
         return pick(List.of(
                 new Drawn(typeOf(Optional.class, inner.type()), () -> Optional.ofNullable(valueOf(inner))),
                 new Drawn(typeOf(List.class, inner.type()), elements::get),
+                new Drawn(typeOf(List.class, inner.type()), () -> {
+                    List<Object> all = new CopyOnWriteArrayList<>(elements.get());
+                    return pick(List.of(
+                            all.subList(0, all.size()),
+                            Collections.unmodifiableList(all),
+                            Collections.singletonList(valueOf(inner))));
+                }),
                 new Drawn(
                         typeOf(List.class, inner.type()),
                         () -> Arrays.asList(elements.get().toArray())),
