@@ -37,9 +37,10 @@ import org.jspecify.annotations.Nullable;
  * from the limits of the parser. Any other value may be fine too, but needs the {@link ReadBackComparison}. Thread safe.
  */
 final class PlainValues {
-    private static final int MAX_DEPTH = WireCodec.MAX_NESTING_DEPTH / 2;
-    private static final int MAX_KEY_CHARS = 1000;
-    private static final int MAX_DIGITS = 100;
+    static final int MAX_DEPTH = WireCodec.MAX_NESTING_DEPTH / 2;
+    static final int MAX_KEY_CHARS = 1000;
+    static final int MAX_DIGITS = 100;
+
     private static final long MAX_EPOCH_SECOND =
             Instant.parse("9999-01-01T00:00:00Z").getEpochSecond();
 
@@ -178,7 +179,7 @@ final class PlainValues {
         Check known = checks.get(type);
         if (known != null) {
             return known;
-        } else if (!RecordCode.isPlain(raw) || !isWrittenByComponents(type)) {
+        } else if (!isPlainRecord(type)) {
             return NEVER;
         }
         List<FieldCheck> fields = new ArrayList<>();
@@ -190,6 +191,11 @@ final class PlainValues {
             }
         }
         return check;
+    }
+
+    /** Returns whether a type is a record that is written and read without running any of the application's code. */
+    static boolean isPlainRecord(JavaType type) {
+        return RecordCode.isPlain(type.getRawClass()) && isWrittenByComponents(type);
     }
 
     /** Jackson has formats of its own for the records that implement certain interfaces. */
@@ -225,7 +231,7 @@ final class PlainValues {
         }
     }
 
-    private static boolean isKey(Class<?> type) {
+    static boolean isKey(Class<?> type) {
         return KEY_CLASSES.contains(type) || (type.isEnum() && type.getInterfaces().length == 0);
     }
 

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * stored null counts as missing for a non-null Kotlin property.
  */
 final class RecordDeserializer extends JsonDeserializer<Object> implements ResolvableDeserializer {
+    /** A Java record has no defaults, so this set is never modified. */
+    private static final BitSet NO_DEFAULTS = new BitSet(0);
+
     private final JavaType type;
     private final String recordName;
     private final List<Component> components;
@@ -60,16 +63,15 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
         this.type = type;
         this.recordName = WireNames.nameOf(raw);
         this.components = Component.listOf(raw);
-        this.constructor = raw.isRecord() ? findCanonicalConstructor() : null;
+        this.constructor = raw.isRecord() ? findCanonicalConstructor(raw) : null;
         components.forEach(component -> indexByName.put(WireNames.nameOf(component), indexByName.size()));
     }
 
-    private Constructor<?> findCanonicalConstructor() {
+    static Constructor<?> findCanonicalConstructor(Class<?> type) {
         try {
-            Constructor<?> canonical = type.getRawClass()
-                    .getDeclaredConstructor(components.stream()
-                            .map(component -> component.type())
-                            .toArray(Class<?>[]::new));
+            Constructor<?> canonical = type.getDeclaredConstructor(Component.listOf(type).stream()
+                    .map(component -> component.type())
+                    .toArray(Class<?>[]::new));
             canonical.setAccessible(true);
             return canonical;
         } catch (NoSuchMethodException impossible) {
@@ -238,7 +240,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             JsonParser in,
             DeserializationContext context)
             throws IOException {
-        BitSet defaulted = new BitSet(0);
+        BitSet defaulted = constructor == null ? new BitSet(0) : NO_DEFAULTS;
         for (int index = 0; index < arguments.length; index++) {
             if (arguments[index] != null) {
                 continue;

@@ -70,7 +70,7 @@ public final class SizeEstimator {
             return estimateBytes(optional.orElse(null), depth);
         } else if (value == null || value instanceof Number) {
             return 0;
-        } else if (Component.isRecordLike(value.getClass())) {
+        } else if (value instanceof Record || Component.isRecordLike(value.getClass())) {
             return depth == MAX_DEPTH ? MAX_SMALL_BYTES + 1 : estimateRecordBytes(value, depth + 1);
         } else if (KotlinValueClass.isValueClass(value.getClass())) {
             return estimateBytes(KotlinValueClass.of(value.getClass()).toSupported(value), depth);
@@ -80,8 +80,9 @@ public final class SizeEstimator {
 
     private static long estimateRecordBytes(Object record, int depth) {
         long sum = 0;
-        for (Component component : VARIABLE_SIZE_COMPONENTS.get(record.getClass())) {
-            sum += estimateBytes(component.readValue(record), depth);
+        List<Component> components = VARIABLE_SIZE_COMPONENTS.get(record.getClass());
+        for (int index = 0; index < components.size(); index++) {
+            sum += estimateBytes(components.get(index).readValue(record), depth);
         }
         return sum;
     }

@@ -46,7 +46,7 @@ public final class TextValueCodecs {
     private static final DateTimeFormatter YEAR_AND_MONTH = DateTimeFormatter.ofPattern("uuuu-MM", Locale.ROOT);
 
     private static final List<TextFormat<?>> FORMATS = List.of(
-            usingToString(Instant.class, InstantParser::parse),
+            new TextFormat<>(Instant.class, InstantFormatter::format, InstantParser::parse),
             usingToString(Duration.class, Duration::parse),
             usingToString(LocalDate.class, LocalDate::parse),
             usingToString(LocalDateTime.class, LocalDateTime::parse),
@@ -81,11 +81,20 @@ public final class TextValueCodecs {
 
     /** Returns a parser for one of the supported types. It accepts only values that can also be encoded. */
     static Function<String, Optional<Object>> parserOf(Class<?> type) {
-        TextFormat<?> format = FORMATS.stream()
+        TextFormat<?> format = formatOf(type);
+        return text -> parseIfValid(format, text);
+    }
+
+    /** Returns the parser that decodes one of the supported types. It throws for a malformed text. */
+    static Function<String, ?> uncheckedParserOf(Class<?> type) {
+        return formatOf(type).parser();
+    }
+
+    private static TextFormat<?> formatOf(Class<?> type) {
+        return FORMATS.stream()
                 .filter(candidate -> candidate.type() == type)
                 .findFirst()
                 .orElseThrow();
-        return text -> parseIfValid(format, text);
     }
 
     private static <T> Optional<Object> parseIfValid(TextFormat<T> format, String text) {

@@ -18,6 +18,7 @@ import dev.muster.sharding.foundation.codec.ReadBackComparison.Difference;
 import dev.muster.sharding.foundation.codec.RecordDeserializer.Mode;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Optional;
@@ -54,6 +55,7 @@ public final class TypeCodec {
     private volatile @Nullable ValueShape shape;
     private volatile @Nullable Boolean hasBeans;
     private volatile @Nullable PlainValues plainValues;
+    private volatile @Nullable PlainDecoder plainDecoder;
 
     /** Creates a codec; {@code description} identifies its values in error messages. */
     TypeCodec(JavaType type, String description) {
@@ -174,7 +176,7 @@ public final class TypeCodec {
     /** With assertions, this makes the full check the oracle for every plain value that a test stores. */
     private boolean isReadBackWhole(@Nullable Object value, Cbor encoded) {
         try {
-            return findLoss(value, decode(encoded)).isEmpty();
+            return findLoss(value, decode(reader(), encoded)).isEmpty();
         } catch (UnserializableMessage unreadable) {
             return false;
         }
@@ -192,7 +194,7 @@ public final class TypeCodec {
     private Cbor requireReadBackWhole(@Nullable Object value, Cbor encoded) {
         Optional<Difference> loss;
         try {
-            loss = findLoss(value, decode(encoded));
+            loss = findLoss(value, decode(reader(), encoded));
         } catch (RuntimeException unreadable) {
             if (unreadable.getCause() instanceof StreamConstraintsException overLimit) {
                 throw new UnserializableMessage(description + " cannot be encoded: " + messageOf(overLimit), overLimit);
@@ -243,7 +245,7 @@ public final class TypeCodec {
         try {
             byte[] bytes = hasBeans()
                     ? FieldPlacements.encode(objectWriter, reader(), GenericRoot.wrap(type, value))
-                    : objectWriter.writeValueAsBytes(GenericRoot.wrap(type, value));
+                    : CborEncoder.encode(objectWriter, GenericRoot.wrap(type, value));
             if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
                 throw MessageLimit.exceeded(description + " cannot be encoded: it has " + bytes.length
                         + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
@@ -270,7 +272,36 @@ public final class TypeCodec {
      * @throws UnserializableMessage if the bytes are not a value of this type
      */
     public @Nullable Object decode(Cbor encoded) {
-        return decode(reader(), encoded);
+        Object value = tryDecodePlain(encoded);
+        return value == PlainDecoder.UNDECODED ? decode(reader(), encoded) : value;
+    }
+
+    /** See {@link PlainDecoder#tryDecode}. */
+    @Nullable
+    Object tryDecodePlain(Cbor encoded) {
+        PlainDecoder cached = plainDecoder;
+        if (cached == null) {
+            cached = new PlainDecoder(type);
+            plainDecoder = cached;
+        }
+        Object value = cached.tryDecode(encoded);
+        assert value == PlainDecoder.UNDECODED || isDecodedAlikeByJackson(value, encoded)
+                : description + " was wrongly decoded as a plain value";
+        return value;
+    }
+
+    /** With assertions, this makes Jackson the oracle for every plain value that a test decodes. */
+    private boolean isDecodedAlikeByJackson(@Nullable Object value, Cbor encoded) {
+        try {
+            Decoded full = read(reader(), "", encoded);
+            return full.ignored().isEmpty()
+                    && full.absent().isEmpty()
+                    && full.change().isEmpty()
+                    && Arrays.equals(
+                            writer().writeValueAsBytes(value), writer().writeValueAsBytes(full.valueEvenIfPartial()));
+        } catch (UnserializableMessage | JsonProcessingException unreadable) {
+            return false;
+        }
     }
 
     /** Is like {@link #decode} for the input of an outside caller, which the setters of a bean may refuse or change. */
@@ -295,7 +326,10 @@ public final class TypeCodec {
      * @throws UnserializableMessage if the bytes are not a value of this type
      */
     Decoded read(String storedName, Cbor encoded) {
-        return read(reader(), storedName, encoded);
+        Object value = tryDecodePlain(encoded);
+        return value == PlainDecoder.UNDECODED
+                ? read(reader(), storedName, encoded)
+                : new Decoded(storedName).withValue(value);
     }
 
     /** Decodes a value with the {@link ChangeDetector}. A failure is reported as a change. */
@@ -328,9 +362,13 @@ public final class TypeCodec {
      */
     @Nullable
     Object decodeStrict(Cbor encoded) {
+        Object plain = tryDecodePlain(encoded);
+        if (plain != PlainDecoder.UNDECODED) {
+            return plain;
+        }
         Decoded decoded;
         try {
-            decoded = read("", encoded);
+            decoded = read(reader(), "", encoded);
         } catch (UnserializableMessage unreadable) {
             if (isSchemaMismatch(unreadable.getCause())) {
                 throw new ReleaseMismatchException(String.valueOf(unreadable.getMessage()), unreadable);

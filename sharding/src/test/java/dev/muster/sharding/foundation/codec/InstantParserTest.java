@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
@@ -27,6 +28,19 @@ class InstantParserTest {
 
             assertThat(InstantParser.parse(instant.toString())).isEqualTo(instant);
         }
+    }
+
+    @Test
+    void the_formatter_prints_what_an_instant_prints() {
+        Instant endOfYear9999 = Instant.parse("+10000-01-01T00:00:00Z");
+        List<Instant> instants = new ArrayList<>(List.of(
+                Instant.MIN, Instant.EPOCH.minusNanos(1), Instant.EPOCH, endOfYear9999.minusNanos(1), endOfYear9999));
+        for (int i = 0; i < 10_000; i++) {
+            instants.add(randomInstant());
+        }
+
+        assertThat(instants)
+                .allMatch(instant -> InstantFormatter.format(instant).equals(instant.toString()));
     }
 
     @ParameterizedTest

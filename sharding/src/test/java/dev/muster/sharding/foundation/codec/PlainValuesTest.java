@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.Currency;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -134,6 +136,78 @@ class PlainValuesTest {
             }
         }
         assertThat(checked).isGreaterThan(5000);
+    }
+
+    @Test
+    void the_plain_decoder_agrees_with_jackson_or_gives_up() throws IOException {
+        int intact = 0;
+        int damaged = 0;
+        for (int round = 0; round < Integer.getInteger("muster.seeds", 1500); round++) {
+            Drawn drawn = draw(3);
+            TypeCodec writer = TypeCodec.of(typeOf(Holder.class, drawn.type()), "the value");
+            // Another type stands for another release.
+            JavaType readAs = random.nextInt(4) == 0 ? typeOf(Holder.class, draw(1).type()) : writer.type();
+            PlainDecoder decoder = new PlainDecoder(readAs);
+            for (int count = 0; count < 10; count++) {
+                try {
+                    byte[] bytes =
+                            writer.encodeReadable(new Holder<>(valueOf(drawn))).bytes();
+                    intact += compareUnlessUndecoded(decoder, readAs, bytes) ? 1 : 0;
+                    damaged += compareUnlessUndecoded(decoder, readAs, damage(bytes)) ? 1 : 0;
+                } catch (UnserializableMessage ignored) {
+                    // The encoder has refused the value.
+                }
+            }
+        }
+        assertThat(intact).isGreaterThan(3000);
+        assertThat(damaged).isGreaterThan(100);
+    }
+
+    @Test
+    void the_plain_decoder_runs_no_code_of_a_record() {
+        TypeCodec codec = TypeCodec.of(Link.class);
+
+        Object decoded = codec.tryDecodePlain(codec.encodeReadable(new Link(new Doubled(1))));
+
+        assertThat(decoded).isSameAs(PlainDecoder.UNDECODED);
+    }
+
+    private static boolean compareUnlessUndecoded(PlainDecoder decoder, JavaType type, byte[] bytes)
+            throws IOException {
+        Object plain = decoder.tryDecode(new Cbor(bytes));
+        if (plain == PlainDecoder.UNDECODED) {
+            return false;
+        }
+        Object expected = Mappers.of(type).wire().readerFor(type).readValue(bytes);
+        assertThat(describe(plain))
+                .as("%s from %s", type, HexFormat.of().formatHex(bytes))
+                .isEqualTo(describe(expected));
+        return true;
+    }
+
+    /** Includes the classes, because a handler may rely on a modifiable list or on the order of a map. */
+    private static String describe(Object value) {
+        Stream<?> parts;
+        if (value instanceof Holder<?> holder) {
+            parts = Stream.of((Object) holder.value());
+        } else if (value instanceof Optional<?> optional) {
+            parts = optional.stream();
+        } else if (value instanceof Collection<?> elements) {
+            parts = elements.stream();
+        } else if (value instanceof Map<?, ?> map) {
+            parts = Stream.concat(map.keySet().stream(), map.values().stream());
+        } else if (value == null || value instanceof byte[]) {
+            return Arrays.toString((byte[]) value);
+        } else {
+            return value.getClass().getName() + " " + value;
+        }
+        return value.getClass().getName() + parts.map(PlainValuesTest::describe).toList();
+    }
+
+    private byte[] damage(byte[] bytes) {
+        byte[] copy = Arrays.copyOf(bytes, bytes.length + (random.nextInt(8) == 0 ? random.nextInt(3) - 1 : 0));
+        copy[random.nextInt(copy.length)] ^= (byte) (1 << random.nextInt(8));
+        return copy;
     }
 
     private static boolean checkUnlessRefused(TypeCodec codec, Object value) {

@@ -1,0 +1,77 @@
+package dev.muster.sharding.foundation.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.ObjectWriter;
+import java.io.IOException;
+import java.lang.ref.WeakReference;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CborEncoderTest {
+    private static final ObjectWriter WRITER = Mappers.ofValue(null).wire().writer();
+
+    record Nested(Nested inner, List<String> texts) {}
+
+    /** Encodes another value while it is being encoded. */
+    record Reentrant(String text) {
+        @Override
+        public String text() {
+            return text + TypeCodec.of(String.class).encode("inner").size();
+        }
+    }
+
+    @Test
+    void successive_values_get_the_bytes_of_a_new_generator() throws IOException {
+        for (Object value : List.of(
+                1L,
+                Map.of(1, List.of("a")),
+                "\u00e9".repeat(40_000),
+                new byte[100_000],
+                Collections.nCopies(10_000, nested(2)),
+                nested(60),
+                new Reentrant("a"),
+                nested(1))) {
+            assertThat(CborEncoder.encode(WRITER, value)).isEqualTo(WRITER.writeValueAsBytes(value));
+        }
+    }
+
+    @Test
+    void a_failure_leaves_nothing_in_the_next_value() throws IOException {
+        assertThatThrownBy(() -> CborEncoder.encode(WRITER, new Nested(null, List.of("a".repeat(20_000), "\ud83d"))))
+                .isInstanceOf(IOException.class);
+
+        assertThat(CborEncoder.encode(WRITER, nested(1))).isEqualTo(WRITER.writeValueAsBytes(nested(1)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 13, 14, 15, 16, 40})
+    void no_part_of_a_value_stays_reachable(int depth) throws IOException {
+        WeakReference<?> innermost = encodeAndForget(depth);
+
+        for (int attempt = 0; attempt < 10 && innermost.get() != null; attempt++) {
+            System.gc();
+        }
+
+        assertThat(innermost.get()).isNull();
+    }
+
+    private static WeakReference<?> encodeAndForget(int depth) throws IOException {
+        Nested innermost = new Nested(null, null);
+        Nested value = innermost;
+        for (int level = 0; level < depth; level++) {
+            value = new Nested(value, null);
+        }
+        CborEncoder.encode(WRITER, value);
+        return new WeakReference<>(innermost);
+    }
+
+    private static Nested nested(int depth) {
+        return depth == 0 ? null : new Nested(nested(depth - 1), List.of("text"));
+    }
+}
