@@ -86,10 +86,17 @@ public final class LostWriteRegistry implements Extension {
      */
     public <T> CompletableFuture<T> reportLossOnFailure(CompletableFuture<T> write) {
         return write.whenComplete((result, failure) -> {
-            if (failure != null && PluginFutures.unwrap(failure) instanceof LostWritesException loss) {
-                reportAndCheckIfAccepted(loss);
+            if (failure != null) {
+                reportIfLoss(failure);
             }
         });
+    }
+
+    /** Reports the failure of a write if a loss has caused it. */
+    public void reportIfLoss(Throwable failure) {
+        if (PluginFutures.unwrap(failure) instanceof LostWritesException loss) {
+            reportAndCheckIfAccepted(loss);
+        }
     }
 
     /**

@@ -9,6 +9,7 @@ import dev.muster.persistence.store.SerializedEvent;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -94,7 +95,7 @@ enum AppendEvents implements Operation<AppendEvents.Write, Boolean> {
     }
 
     private void appendAll(Session session, List<Request<Write, Boolean>> batch) throws SQLException {
-        List<Entry> entries = new ArrayList<>();
+        List<Entry> entries = new ArrayList<>(batch.size());
         int[] firsts = new int[batch.size()];
         int[] lasts = new int[batch.size()];
         for (int i = 0; i < batch.size(); i++) {
@@ -124,7 +125,9 @@ enum AppendEvents implements Operation<AppendEvents.Write, Boolean> {
     }
 
     private static long[] sequenceNrs(List<Entry> entries) {
-        return entries.stream().mapToLong(Entry::sequenceNr).toArray();
+        long[] sequenceNrs = new long[entries.size()];
+        Arrays.setAll(sequenceNrs, index -> entries.get(index).sequenceNr());
+        return sequenceNrs;
     }
 
     private static boolean[] areEvents(List<Entry> entries) {
@@ -136,7 +139,9 @@ enum AppendEvents implements Operation<AppendEvents.Write, Boolean> {
     }
 
     private static byte[][] bodies(List<Entry> entries) {
-        return entries.stream().map(Entry::body).toArray(byte[][]::new);
+        byte[][] bodies = new byte[entries.size()][];
+        Arrays.setAll(bodies, index -> entries.get(index).body());
+        return bodies;
     }
 
     /** Leaves the write undecided if nothing explains the rejection, which means that the row was locked. */

@@ -5,6 +5,7 @@ import dev.muster.persistence.FencedException;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedEvent;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -51,10 +52,11 @@ final class PostgresqlEntityJournal implements EntityJournal {
     @Override
     public CompletableFuture<?> append(List<SerializedEvent> events) {
         return heldFence().thenCompose(held -> {
-            AppendEvents.Write write = new AppendEvents.Write(
-                    persistenceId,
-                    held,
-                    events.stream().map(AppendEvents.Entry::of).toList());
+            List<AppendEvents.Entry> entries = new ArrayList<>(events.size());
+            for (SerializedEvent event : events) {
+                entries.add(AppendEvents.Entry.of(event));
+            }
+            AppendEvents.Write write = new AppendEvents.Write(persistenceId, held, entries);
             if (events.get(0).sequenceNr() <= held.lastNr()) {
                 throw AppendEvents.outOfOrder(persistenceId, events.get(0).sequenceNr(), held.lastNr());
             }

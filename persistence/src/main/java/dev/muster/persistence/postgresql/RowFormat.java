@@ -8,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,32 +83,31 @@ public final class RowFormat {
     }
 
     public static byte[] encodeEvent(EventBody event) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(96 + lengthOf(event.payload()));
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(FORMAT);
-            out.writeLong(event.timestampMillis());
-            out.writeUTF(event.writerUuid());
-            out.writeUTF(event.manifest());
-            write(out, event.payload());
-            write(out, event.metadata());
-        } catch (IOException tooLong) {
-            throw new IllegalArgumentException("a manifest must have at most 65,535 bytes", tooLong);
-        }
-        return bytes.toByteArray();
+        ByteBuffer out = ByteBuffer.allocate(1
+                + Long.BYTES
+                + sizeOf(event.writerUuid())
+                + sizeOf(event.manifest())
+                + sizeOf(event.payload())
+                + sizeOf(event.metadata()));
+        out.put((byte) FORMAT).putLong(event.timestampMillis());
+        write(out, event.writerUuid());
+        write(out, event.manifest());
+        write(out, event.payload());
+        write(out, event.metadata());
+        return out.array();
     }
 
     /** Encodes the payload and the metadata of a snapshot, or the payload of a state. */
     public static byte[] encodeValues(SerializedValue... values) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(64 + lengthOf(values[0]));
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(FORMAT);
-            for (SerializedValue value : values) {
-                write(out, value);
-            }
-        } catch (IOException tooLong) {
-            throw new IllegalArgumentException("a manifest must have at most 65,535 bytes", tooLong);
+        int size = 1;
+        for (SerializedValue value : values) {
+            size += sizeOf(value);
         }
-        return bytes.toByteArray();
+        ByteBuffer out = ByteBuffer.allocate(size).put((byte) FORMAT);
+        for (SerializedValue value : values) {
+            write(out, value);
+        }
+        return out.array();
     }
 
     public static EventBody decodeEvent(byte[] body) {
@@ -147,17 +147,57 @@ public final class RowFormat {
         return bytes == null ? 0 : bytes.length;
     }
 
-    private static void write(DataOutputStream out, SerializedValue value) throws IOException {
+    private static int sizeOf(SerializedValue value) {
+        return value.bytes() == null || value.serializerId() == null
+                ? Integer.BYTES
+                : 2 * Integer.BYTES + sizeOf(Objects.requireNonNullElse(value.manifest(), "")) + lengthOf(value);
+    }
+
+    private static int sizeOf(String text) {
+        return isShortAscii(text) ? Short.BYTES + text.length() : toModifiedUtf8(text).length;
+    }
+
+    private static void write(ByteBuffer out, String text) {
+        if (!isShortAscii(text)) {
+            out.put(toModifiedUtf8(text));
+            return;
+        }
+        out.putShort((short) text.length());
+        for (int index = 0; index < text.length(); index++) {
+            out.put((byte) text.charAt(index));
+        }
+    }
+
+    /** Returns whether each character is encoded as itself. Modified UTF-8 takes two bytes for NUL. */
+    private static boolean isShortAscii(String text) {
+        for (int index = 0; index < text.length(); index++) {
+            if (text.charAt(index) == 0 || text.charAt(index) >= 0x80) {
+                return false;
+            }
+        }
+        return text.length() <= Short.MAX_VALUE;
+    }
+
+    private static byte[] toModifiedUtf8(String text) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (DataOutputStream out = new DataOutputStream(bytes)) {
+            out.writeUTF(text);
+        } catch (IOException tooLong) {
+            throw new IllegalArgumentException("a manifest must have at most 65,535 bytes", tooLong);
+        }
+        return bytes.toByteArray();
+    }
+
+    private static void write(ByteBuffer out, SerializedValue value) {
         byte[] bytes = value.bytes();
         Integer serializerId = value.serializerId();
         if (bytes == null || serializerId == null) {
-            out.writeInt(-1);
+            out.putInt(-1);
             return;
         }
-        out.writeInt(lengthOf(value));
-        out.writeInt(serializerId);
-        out.writeUTF(Objects.requireNonNullElse(value.manifest(), ""));
-        out.write(bytes);
+        out.putInt(bytes.length).putInt(serializerId);
+        write(out, Objects.requireNonNullElse(value.manifest(), ""));
+        out.put(bytes);
     }
 
     private static SerializedValue read(DataInputStream in) throws IOException {

@@ -101,6 +101,9 @@ final class EventTable {
     /** Appends events of one entity, after checking that the writer holds its fence. */
     static void insert(JournalConnection db, String persistenceId, EventFence heldFence, List<SerializedEvent> events)
             throws SQLException {
+        if (events.size() == 1 && tryAppendOne(db, persistenceId, heldFence, events.get(0))) {
+            return;
+        }
         ChainTail tail = checkFenceAndLocateLastEvent(db, persistenceId, heldFence);
         for (SerializedEvent event : events) {
             requireHigherSequenceNr(tail, event.event());
@@ -113,6 +116,41 @@ final class EventTable {
                 tail.ordinal(),
                 tail.sequenceNr(),
                 tail.entity());
+    }
+
+    /**
+     * Appends an event without a query, for which the driver allocates more than for the rest of a write. Changes
+     * nothing and returns false if the entity has no row, or if one of the checks of {@link #insert} would fail.
+     */
+    private static boolean tryAppendOne(
+            JournalConnection db, String persistenceId, EventFence heldFence, SerializedEvent row) throws SQLException {
+        PersistentRepr event = row.event();
+        int inserted = db.update(
+                """
+                INSERT INTO event SELECT ?1, last_ordinal, entity, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11 FROM entity
+                WHERE persistence_id = ?12 AND epoch = ?13 AND last_sequence_nr >= ?14 AND last_sequence_nr < ?2""",
+                db.peekNextOrdinal(),
+                event.sequenceNr(),
+                event.timestamp(),
+                event.writerUuid(),
+                event.manifest(),
+                row.payload().serializerId(),
+                row.payload().manifest(),
+                row.payload().bytes(),
+                row.metadata().serializerId(),
+                row.metadata().manifest(),
+                row.metadata().bytes(),
+                persistenceId,
+                heldFence.epoch(),
+                heldFence.highestSequenceNr());
+        if (inserted > 0) {
+            db.update(
+                    "UPDATE entity SET last_ordinal = ?, last_sequence_nr = ? WHERE persistence_id = ?",
+                    db.nextOrdinal(),
+                    event.sequenceNr(),
+                    persistenceId);
+        }
+        return inserted > 0;
     }
 
     /**

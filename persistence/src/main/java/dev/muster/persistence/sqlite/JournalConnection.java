@@ -33,8 +33,8 @@ public final class JournalConnection implements AutoCloseable {
     private final SQLiteConnection connection;
     private final Map<String, PreparedStatement> prepared = new HashMap<>();
     /**
-     * The last position in the global event order (ordinal) that the current transaction has assigned, or 0 if it has
-     * assigned none.
+     * The last position in the global event order (ordinal) that the current transaction has read or assigned, or 0
+     * if it has done neither.
      */
     private long lastOrdinal;
 
@@ -108,11 +108,16 @@ public final class JournalConnection implements AutoCloseable {
      * transaction holds the write lock.
      */
     long nextOrdinal() throws SQLException {
+        lastOrdinal = peekNextOrdinal();
+        return lastOrdinal;
+    }
+
+    /** Returns what {@link #nextOrdinal} will return, without assigning it. */
+    long peekNextOrdinal() throws SQLException {
         if (lastOrdinal == 0) {
             lastOrdinal = queryLong("SELECT ordinal FROM store");
         }
-        lastOrdinal++;
-        return lastOrdinal;
+        return lastOrdinal + 1;
     }
 
     /**

@@ -39,6 +39,9 @@ final class StateTable {
 
     /** Replaces the state. An absent state deletes it. */
     static void write(JournalConnection db, StateRow row, long heldEpoch, long confirmedRevision) throws SQLException {
+        if (row.revision() > confirmedRevision && tryReplace(db, row, heldEpoch)) {
+            return;
+        }
         checkFenceAndRevision(db, row, heldEpoch, confirmedRevision);
         db.update(
                 """
@@ -53,6 +56,23 @@ final class StateTable {
                 row.state().serializerId(),
                 row.state().manifest(),
                 row.state().bytes());
+    }
+
+    /** Replaces the previous revision of the fence's holder, which is the usual case and needs no query. */
+    private static boolean tryReplace(JournalConnection db, StateRow row, long heldEpoch) throws SQLException {
+        return db.update(
+                        """
+                        UPDATE state SET revision = ?3, timestamp = ?4, serializer_id = ?5, serializer_manifest = ?6,
+                            payload = ?7
+                        WHERE persistence_id = ?1 AND epoch = ?2 AND revision = ?3 - 1""",
+                        row.persistenceId(),
+                        heldEpoch,
+                        row.revision(),
+                        row.timestampMillis(),
+                        row.state().serializerId(),
+                        row.state().manifest(),
+                        row.state().bytes())
+                > 0;
     }
 
     /** Returns the stored revision, or 0 if there is none. */

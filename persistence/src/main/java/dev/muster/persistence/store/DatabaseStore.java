@@ -142,10 +142,11 @@ public abstract class DatabaseStore implements Store, AutoCloseable {
     }
 
     private CompletableFuture<?> recordOutcome(CompletableFuture<?> write, Runnable countSuccess) {
-        return lostWrites.reportLossOnFailure(write).whenComplete((done, failure) -> {
+        return write.whenComplete((done, failure) -> {
             if (failure == null) {
                 countSuccess.run();
             } else {
+                lostWrites.reportIfLoss(failure);
                 metrics.countFailure(PluginFutures.unwrap(failure));
             }
         });
