@@ -14,11 +14,17 @@ public final class FrameWriter {
     private static final int INITIAL_CAPACITY = 64;
     private static final int MAX_VERSION = 255;
 
-    private byte[] buffer = new byte[INITIAL_CAPACITY];
+    private byte[] buffer;
     private int size;
 
     /** Starts a frame with the given format version, from 1 to 255. */
     public FrameWriter(int version) {
+        this(version, INITIAL_CAPACITY);
+    }
+
+    /** Starts a frame that is expected to have at most {@code capacity} bytes. It can still grow beyond that. */
+    public FrameWriter(int version, int capacity) {
+        this.buffer = new byte[capacity];
         if (version < 1 || version > MAX_VERSION) {
             throw new IllegalArgumentException("version must be between 1 and 255, was " + version);
         }
@@ -63,7 +69,17 @@ public final class FrameWriter {
 
     /** Writes the length in bytes, followed by the UTF-8 encoding. */
     public FrameWriter writeString(String value) {
-        return writeBytes(value.getBytes(StandardCharsets.UTF_8));
+        for (int index = 0; index < value.length(); index++) {
+            if (value.charAt(index) >= 0x80) {
+                return writeBytes(value.getBytes(StandardCharsets.UTF_8));
+            }
+        }
+        writeVarint(value.length());
+        ensureCapacity(value.length());
+        for (int index = 0; index < value.length(); index++) {
+            buffer[size++] = (byte) value.charAt(index);
+        }
+        return this;
     }
 
     /** Writes the host, port and uid of a node. */

@@ -56,6 +56,9 @@ final class StandingBranches<P> {
 
     /** Returns the steps with a branch that another try would leave out. */
     List<String> stepsWithEffects() {
+        if (byStep.isEmpty()) {
+            return List.of();
+        }
         return byStep.keySet().stream()
                 .filter(step -> branchesOf(step).entrySet().stream()
                         .anyMatch(branch ->

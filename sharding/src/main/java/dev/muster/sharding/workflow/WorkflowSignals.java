@@ -88,11 +88,14 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker
         if (contains(ownName) && !used.contains(ownName) && !arrivalOrder.contains(ownName)) {
             return ownName;
         }
-        return arrivalOrder.stream()
-                .filter(name -> contains(name) && !used.contains(name))
-                .filter(name -> step.signals().stream().anyMatch(signal -> isOfType(name, signal.type())))
-                .findFirst()
-                .orElse(null);
+        for (String name : arrivalOrder) {
+            if (contains(name)
+                    && !used.contains(name)
+                    && step.signals().stream().anyMatch(signal -> isOfType(name, signal.type()))) {
+                return name;
+            }
+        }
+        return null;
     }
 
     boolean isOfType(String name, Class<?> type) {

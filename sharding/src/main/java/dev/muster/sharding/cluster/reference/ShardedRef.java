@@ -358,21 +358,18 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         }
         EntityName from = registerSender();
         EntityTypeContext type = gateway.typeContext();
-        RequestDelivery content;
+        Object payload;
         try {
-            content = fixedBody == null
-                    ? type.toDelivery(id, request, ReplyTo.IGNORE, key, trace)
-                    : new RequestDelivery(
-                            type.typeName(), id, type.requireFits(request, fixedBody), ReplyTo.IGNORE, key, trace);
+            payload = fixedBody == null ? type.toLocalPayload(request) : type.requireFits(request, fixedBody);
         } catch (UnserializableMessage unserializable) {
             return failBeforeSending(unserializable, activity);
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
-        RequestDelivery delivery = content.withPurpose(purpose)
+        RequestDelivery delivery = type.toDelivery(id, payload, pending, key, trace)
+                .withPurpose(purpose)
                 .withContext(ofCall)
-                .withSender(from)
-                .withReplyTo(pending);
+                .withSender(from);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (send != null) {
                 send.accept(delivery);
@@ -407,7 +404,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                         ? new ActivationTell(gateway.tellRetrier())
                         : gateway.tellRetrier();
         RequestDelivery delivery = gateway.typeContext()
-                .toDelivery(id, request, replyTo, null, trace)
+                .toDelivery(id, gateway.typeContext().toLocalPayload(request), replyTo, null, trace)
                 .withContext(contextToSend())
                 .withSender(from);
         boolean isDeferred = sender != null && sender.tryDeferRequest(() -> sendDeferred(delivery));

@@ -34,6 +34,9 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
     private static final int IDENTIFIER = 1_771_001;
     private static final int VERSION = 1;
 
+    /** Room for the name of a state, and for a few stored replies or reminders. */
+    private static final int TRAILER_BYTES = 384;
+
     private final ShardingStats counters;
 
     /** Called by Pekko through reflection. */
@@ -85,7 +88,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
 
     @Override
     public byte[] toBinary(Object message) {
-        FrameWriter out = new FrameWriter(VERSION);
+        FrameWriter out = newWriter(message);
         if (message instanceof EncodedReply answer) {
             WireFields.write(answer, out);
         } else if (message instanceof StoredEvent stored) {
@@ -115,6 +118,13 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
                     "not an envelope: " + message.getClass().getName());
         }
         return out.finish();
+    }
+
+    /** A writer doubles its buffer when it is full, which is wasteful if a few bytes follow a large state. */
+    private static FrameWriter newWriter(Object message) {
+        return message instanceof StoredState stored && !stored.deliveryState().isEmpty()
+                ? new FrameWriter(VERSION, stored.state().cbor().size() + TRAILER_BYTES)
+                : new FrameWriter(VERSION);
     }
 
     private static void writeState(StoredState stored, FrameWriter out) {

@@ -277,10 +277,12 @@ public final class DeliveryTracker {
 
     private void requireOutboxCapacity(
             List<DeliveryEntry> entries, boolean isFromCaller, @Nullable Class<?> unrepeatableRequest, long nowMillis) {
-        List<OutgoingMessage> messages = entries.stream()
-                .filter(OutgoingMessage.class::isInstance)
-                .map(OutgoingMessage.class::cast)
-                .toList();
+        List<OutgoingMessage> messages = new ArrayList<>();
+        for (DeliveryEntry entry : entries) {
+            if (entry instanceof OutgoingMessage message) {
+                messages.add(message);
+            }
+        }
         if (messages.size() > Outbox.MAX_MESSAGES) {
             throw new WriteAbortedException(new IllegalStateException("a write may send at most " + Outbox.MAX_MESSAGES
                     + " messages, not " + messages.size() + "; send the rest with later writes"));
@@ -327,7 +329,8 @@ public final class DeliveryTracker {
 
     private void requireReminderLimit(List<DeliveryEntry> entries) {
         Reminders reminders = Objects.requireNonNullElseGet(reminders(), Reminders::new);
-        if (reminders.sizeAfter(entries) > Math.max(Reminders.MAX_REMINDERS, reminders.size())) {
+        int limit = Math.max(Reminders.MAX_REMINDERS, reminders.size());
+        if (reminders.size() + entries.size() > limit && reminders.sizeAfter(entries) > limit) {
             throw new WriteAbortedException(new IllegalStateException("an entity may have at most "
                     + Reminders.MAX_REMINDERS + " reminders; use the same name for reminders that replace each other"));
         }

@@ -24,7 +24,6 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -390,7 +389,7 @@ public final class EntityBehavior {
 
     /** Like {@link #receive}, but leaves an {@linkplain #isEmptyWrite empty write} to the host. */
     public List<BehaviorOutput> receiveWithoutCommit(Object request) {
-        return runUserCode(() -> interpret(runHandler(request)));
+        return runUserCode((behavior, input) -> behavior.interpret(behavior.runHandler(input)), request);
     }
 
     /**
@@ -593,8 +592,10 @@ public final class EntityBehavior {
         pendingWrite = null;
         List<BehaviorOutput> outputs = runUserCode(() -> List.of(write.computeReply()));
         if (!write.sideEffects().isEmpty()) {
-            outputs = Stream.concat(write.sideEffects().stream(), outputs.stream())
-                    .toList();
+            List<BehaviorOutput> all = new ArrayList<>(write.sideEffects().size() + outputs.size());
+            all.addAll(write.sideEffects());
+            all.addAll(outputs);
+            outputs = all;
         }
         return new AcceptedWrite(outputs, write.afterCommitActions(), write.nextState());
     }
@@ -723,12 +724,18 @@ public final class EntityBehavior {
     }
 
     private Effect<?> runHandler(Object request) {
-        return runHandler(request, () -> handlers.invokeHandler(request));
+        beginHandler(request);
+        return sideEffects.endHandler(handlers.typeName(), request, handlers.invokeHandler(request));
     }
 
     private Effect<?> runHandler(Object request, Supplier<Effect<?>> handler) {
+        beginHandler(request);
+        return sideEffects.endHandler(handlers.typeName(), request, handler.get());
+    }
+
+    private void beginHandler(Object request) {
         handlerCount += isEvaluatingQuery ? 0 : 1;
-        return sideEffects.runHandler(handlers.typeName(), request, handler);
+        sideEffects.beginHandler(request);
     }
 
     @SuppressWarnings(
@@ -814,9 +821,15 @@ public final class EntityBehavior {
      * effects are attached to that write and are not returned. If the code throws, the only output is the failure.
      */
     private List<BehaviorOutput> runUserCode(Supplier<List<BehaviorOutput>> userCode) {
+        return runUserCode((behavior, code) -> code.get(), userCode);
+    }
+
+    /** Takes a function that captures nothing, so that an ordinary request allocates none. */
+    private <T> List<BehaviorOutput> runUserCode(
+            BiFunction<EntityBehavior, T, List<BehaviorOutput>> userCode, T input) {
         sideEffects.beginUserCode(Objects.requireNonNull(environment).currentThread());
         try {
-            List<BehaviorOutput> effects = userCode.get();
+            List<BehaviorOutput> effects = userCode.apply(this, input);
             if (!sideEffects.attachedEntries().isEmpty() && pendingWrite != null) {
                 pendingWrite = pendingWrite.withDeliveryEntries(sideEffects.attachedEntries());
             }

@@ -55,8 +55,11 @@ record PendingWrite(
     }
 
     static int countPipes(List<BehaviorOutput> outputs) {
-        return (int)
-                outputs.stream().filter(BehaviorOutput.Pipe.class::isInstance).count();
+        int count = 0;
+        for (BehaviorOutput output : outputs) {
+            count += output instanceof BehaviorOutput.Pipe ? 1 : 0;
+        }
+        return count;
     }
 
     /**

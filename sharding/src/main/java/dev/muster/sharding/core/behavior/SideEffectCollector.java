@@ -4,7 +4,6 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,7 +67,7 @@ public final class SideEffectCollector {
     }
 
     /**
-     * Records that the handler has started a write, so that {@link #runHandler} can check that the handler returns it.
+     * Records that the handler has started a write, so that {@link #endHandler} can check that the handler returns it.
      */
     public void markWriteStarted() {
         hasStartedWrite = true;
@@ -158,15 +157,17 @@ public final class SideEffectCollector {
         runningThread = thread;
     }
 
-    /** Runs the handler of a request, and checks that it returns the write that it started, if any. */
-    Effect<?> runHandler(String typeName, Object request, Supplier<Effect<?>> handler) {
+    void beginHandler(Object request) {
         hasStartedWrite = false;
         hasActedOutside = false;
         hasSentRequest = false;
         deferredReplyQueue = null;
         currentRequest = request.getClass();
         isHandlerRunning = true;
-        Effect<?> effect = handler.get();
+    }
+
+    /** Checks that a handler has returned the write that it started, if any, and returns its effect. */
+    Effect<?> endHandler(String typeName, Object request, Effect<?> effect) {
         isHandlerRunning = false;
         boolean isWrite = effect instanceof Effect.Write<?, ?>
                 || effect instanceof Effect.Save<?, ?>

@@ -4,6 +4,7 @@ import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -143,11 +144,15 @@ public final class Reminders {
 
     /** Returns all reminders, ordered by their next attempt. */
     public Collection<Reminder> all() {
-        return attemptsByTime().stream().map(ScheduledAttempt::reminder).toList();
+        List<Reminder> all = new ArrayList<>(size());
+        for (ScheduledAttempt attempt : attemptsByTime()) {
+            all.add(attempt.reminder());
+        }
+        return all;
     }
 
     public int size() {
-        return attemptsByTime().size();
+        return index != null ? index.byName.size() : first == null ? 0 : 1;
     }
 
     /** Returns how many reminders there would be after a write with these entries. */

@@ -49,13 +49,13 @@ final class Commit {
     private final EntityInstance instance;
     private final EntityMailbox mailbox;
     private final long openedNanos;
-    private final List<Member> members = new ArrayList<>(1);
+    private List<Member> members = new ArrayList<>(1);
 
     /** A durable entity needs only its last write. Once started, this is the one combined write, or none to erase. */
     private final List<EncodedWrite> writes = new ArrayList<>(1);
 
     /** A copy of a member would get the stored reply at once, so it has to wait for the next group. */
-    private final Set<Object> keySources = new HashSet<>();
+    private Set<Object> keySources = Set.of();
 
     private State state;
     private @Nullable Turn tail;
@@ -179,6 +179,7 @@ final class Commit {
         members.add(new Member(turn, result, write != null));
         KeyedRequestId id = turn.keyedId();
         if (id != null) {
+            keySources = keySources.isEmpty() ? new HashSet<>() : keySources;
             keySources.add(id.source());
             instance.getOrCreateTracker().clearCurrentInput();
         }
@@ -274,8 +275,8 @@ final class Commit {
     /** Passes each member to {@code release}, with the outputs that have waited for the commit. */
     void complete(Consumer<Turn> release) {
         assert state == State.STARTED : state;
-        List<Member> committed = List.copyOf(members);
-        members.clear(); // No later failure may return them to the stash.
+        List<Member> committed = members;
+        members = List.of(); // No later failure may return them to the stash.
         if (!isErasure()) {
             if (committed.get(0).result() == null) {
                 applyDeliveryChanges();

@@ -81,22 +81,15 @@ public record EntityTypeContext(
                 : encodeRequest(request);
     }
 
-    /** Creates the delivery of a request, with the payload that {@link #toLocalPayload} describes. */
+    /** Creates the delivery of a result of {@link #toLocalPayload}. */
     public RequestDelivery toDelivery(
-            String entityId, Object request, ReplyTo replyTo, @Nullable DeliveryKey key, String trace) {
-        int bytes = protocol.isImmutableRequest(request.getClass())
-                ? SizeEstimator.bytesIfSmall(request)
-                : SizeEstimator.NOT_SMALL;
-        return bytes == SizeEstimator.NOT_SMALL
-                ? new RequestDelivery(typeName(), entityId, encodeRequest(request), replyTo, key, trace)
-                : new RequestDelivery(
-                        typeName(),
-                        entityId,
-                        request,
-                        replyTo,
-                        key,
-                        trace,
-                        bytes / 2); // Most text takes one byte per character, not three.
+            String entityId, Object payload, ReplyTo replyTo, @Nullable DeliveryKey key, String trace) {
+        if (payload instanceof EncodedValue) {
+            return new RequestDelivery(typeName(), entityId, payload, replyTo, key, trace);
+        }
+        // Most text takes one byte per character, not three.
+        int bytes = Math.max(0, SizeEstimator.bytesIfSmall(payload)) / 2;
+        return new RequestDelivery(typeName(), entityId, payload, replyTo, key, trace, bytes);
     }
 
     /**

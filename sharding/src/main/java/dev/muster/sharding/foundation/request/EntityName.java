@@ -33,7 +33,11 @@ public record EntityName(String type, String id) implements Comparable<EntityNam
         if (id.length() > MAX_ID_BYTES) {
             throw idTooLongException(id.length());
         }
-        int bytes = Unicode.requireWellFormed("an entity id", id).getBytes(StandardCharsets.UTF_8).length;
+        Unicode.requireWellFormed("an entity id", id);
+        if (id.length() <= MAX_ID_BYTES / 3) { // A character takes at most three bytes.
+            return id;
+        }
+        int bytes = id.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > MAX_ID_BYTES) {
             throw idTooLongException(bytes);
         }

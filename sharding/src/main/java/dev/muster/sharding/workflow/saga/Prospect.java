@@ -21,11 +21,12 @@ public record Prospect(String target, boolean isFailure, List<String> steps, int
         for (boolean isFailure : List.of(false, true)) {
             for (String target : new LinkedHashSet<>(targetsOf(graph, step, isFailure))) {
                 List<String> steps = graph.successPathFrom(target);
-                prospects.add(new Prospect(
-                        target,
-                        isFailure,
-                        steps.stream().filter(other -> !earlier.contains(other)).toList(),
-                        steps.hashCode()));
+                List<String> later = earlier.isEmpty()
+                        ? steps
+                        : steps.stream()
+                                .filter(other -> !earlier.contains(other))
+                                .toList();
+                prospects.add(new Prospect(target, isFailure, later, steps.hashCode()));
             }
         }
         return prospects;

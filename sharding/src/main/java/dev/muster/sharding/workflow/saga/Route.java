@@ -314,12 +314,17 @@ final class Route {
 
     private List<String> findMissedSteps(String step, String from, String next) {
         boolean hasFailed = indexOf(step) < 0 || visits.get(indexOf(step)).exit() == Exit.FAILURE;
-        return prospects.stream()
-                .filter(prospect -> prospect.isFailure() == hasFailed)
-                .flatMap(prospect -> prospect.findMissed(graph, from, next).stream())
-                .filter(other -> indexOf(other) < 0)
-                .distinct()
-                .toList();
+        List<String> missed = new ArrayList<>();
+        for (Prospect prospect : prospects) {
+            if (prospect.isFailure() == hasFailed) {
+                for (String other : prospect.findMissed(graph, from, next)) {
+                    if (indexOf(other) < 0 && !missed.contains(other)) {
+                        missed.add(other);
+                    }
+                }
+            }
+        }
+        return missed;
     }
 
     /** Returns whether another step has to act after this one, whatever the conditions and choices on the way yield. */

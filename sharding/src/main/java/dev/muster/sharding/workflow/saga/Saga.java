@@ -74,6 +74,9 @@ public final class Saga {
     private final List<String> abandonedSteps = new ArrayList<>();
     private boolean shouldRunStepFunction;
 
+    /** A transition reads the progress dozens of times between two changes. It may be outdated. */
+    private SagaProgress lastProgress;
+
     /** Restores a saga that has no loops, detours or branches. */
     public Saga(StepGraph graph, SagaProgress stored, int otherFailures) {
         this(graph, stored, FlowState.EMPTY, SagaHistory.EMPTY, RouteState.UNKNOWN, otherFailures);
@@ -92,6 +95,7 @@ public final class Saga {
         this.graph = graph;
         this.flow = flow;
         this.history = history;
+        this.lastProgress = stored;
         this.phase = stored.phase();
         this.step = stored.step();
         this.awaited = stored.awaited();
@@ -110,6 +114,29 @@ public final class Saga {
     public SagaProgress progress() {
         assert step.isEmpty() || phase == SagaPhase.RUNNING || phase == SagaPhase.UNDOING : step;
         assert phase != SagaPhase.UNDONE || completedSteps.isEmpty() : completedSteps;
+        if (!isCurrent(lastProgress)) {
+            lastProgress = createProgress();
+        }
+        assert lastProgress.equals(createProgress()) : lastProgress;
+        return lastProgress;
+    }
+
+    private boolean isCurrent(SagaProgress progress) {
+        return progress.phase() == phase
+                && progress.step().equals(step)
+                && progress.awaited() == awaited
+                && progress.turn() == turn
+                && progress.sinceMillis() == sinceMillis
+                && progress.failures() == failures
+                && progress.trouble().equals(lastFailure)
+                && progress.isStuck() == isStuck
+                && progress.isUnclear() == isOutcomeUnknown
+                && progress.undoBecause().equals(abortReason)
+                && completedSteps.equals(progress.done())
+                && stepsWithPendingResult.equals(progress.early());
+    }
+
+    private SagaProgress createProgress() {
         return new SagaProgress(
                 phase,
                 step,
@@ -701,9 +728,8 @@ public final class Saga {
             compensatePreviousStep(nowMillis);
             return;
         }
-        List<String> replaced = stepsWithStandingBranches.get().stream()
-                .filter(failed -> !abandonedSteps.contains(failed) && route.isRedirectedFrom(failed, step, next))
-                .toList();
+        List<String> replaced = new ArrayList<>(stepsWithStandingBranches.get());
+        replaced.removeIf(failed -> abandonedSteps.contains(failed) || !route.isRedirectedFrom(failed, step, next));
         if (!replaced.isEmpty() && !route.isTargetNamed()) {
             stopBetweenSteps(
                     "this release leads to [" + next + "] instead of " + replaced

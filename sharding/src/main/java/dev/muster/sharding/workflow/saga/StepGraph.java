@@ -20,6 +20,7 @@ public final class StepGraph {
     public static final String END = "";
 
     private final List<StepPolicy> policies;
+    private final List<String> names;
     private final Map<String, Integer> indexes = new HashMap<>();
     private final boolean isSequence;
 
@@ -33,6 +34,7 @@ public final class StepGraph {
     public StepGraph(List<StepPolicy> policies, Set<String> optionalSteps) {
         this.optionalSteps = optionalSteps;
         this.policies = List.copyOf(policies);
+        this.names = policies.stream().map(StepPolicy::name).toList();
         this.isSequence = policies.stream().allMatch(policy -> policy.edges().equals(StepEdges.NONE));
         policies.forEach(policy -> indexes.put(policy.name(), indexes.size()));
     }
@@ -83,7 +85,12 @@ public final class StepGraph {
 
     /** Returns whether a workflow can arrive at {@code target} after it leaves {@code from}, which may be missing. */
     public boolean canReach(String from, String target) {
-        return find(from) == null || search(allTargets(from), this::allTargets).contains(target);
+        if (find(from) == null) {
+            return true;
+        }
+        return isSequence
+                ? indexOf(target) > indexOf(from)
+                : search(allTargets(from), this::allTargets).contains(target);
     }
 
     /** Returns whether a workflow that starts now can arrive at a step. */
@@ -119,7 +126,9 @@ public final class StepGraph {
 
     /** Returns a step and all steps that successes lead to from it, nearest first. */
     public List<String> successPathFrom(String step) {
-        return List.copyOf(search(List.of(step), this::targetsAfterSuccess));
+        return isSequence && indexOf(step) >= 0
+                ? List.copyOf(names.subList(indexOf(step), names.size()))
+                : List.copyOf(search(List.of(step), this::targetsAfterSuccess));
     }
 
     /** Returns whether the end can follow a step without another action, given the steps that are passed over. */
@@ -151,8 +160,7 @@ public final class StepGraph {
     }
 
     private List<String> sourcesOf(String step) {
-        return policies.stream()
-                .map(StepPolicy::name)
+        return names.stream()
                 .filter(source -> allTargets(source).contains(step))
                 .toList();
     }
