@@ -3,6 +3,7 @@ package dev.muster.benchmarks;
 import dev.muster.benchmarks.activation.ActivationBenchmark;
 import dev.muster.benchmarks.api.ApiBenchmark;
 import dev.muster.benchmarks.balance.BalanceBenchmark;
+import dev.muster.benchmarks.costs.CostBenchmark;
 import dev.muster.benchmarks.crdt.CrdtBenchmark;
 import dev.muster.benchmarks.delivery.DeliveryBenchmark;
 import dev.muster.benchmarks.failover.FailoverBenchmark;
@@ -75,6 +76,7 @@ public final class Bench {
     private static final List<Case> CASES = List.of(
             new Case("local", "messages to entities within one JVM", LocalMessagingBenchmark::run),
             new Case("remote", "messages to entities in another JVM", RemoteMessagingBenchmark::run),
+            new Case("costs", "allocated bytes and CPU time of single requests and writes", CostBenchmark::run),
             new Case("activation", "entity activation rate and cold-start time", ActivationBenchmark::run),
             new Case(
                     "lifecycle",

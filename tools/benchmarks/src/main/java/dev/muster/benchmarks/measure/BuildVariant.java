@@ -5,11 +5,13 @@ import dev.muster.benchmarks.process.BenchProcess;
 import dev.muster.benchmarks.process.NamedValues;
 import java.io.File;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /**
  * One build under test: a subject built from this checkout, or Muster built from another checkout. The speed of a
@@ -45,7 +47,18 @@ public record BuildVariant(String label, String subject, String classPath) {
     /** Starts a child JVM of this build, without waiting until it is ready. */
     public BenchProcess start(Class<?> main, List<String> jvmFlags, NamedValues params) throws IOException {
         return BenchProcess.start(
-                label, new BenchProcess.Program(classPath, main), jvmFlags, params, OptionalInt.empty());
+                label, new BenchProcess.Program(classPathOf(main), main), jvmFlags, params, OptionalInt.empty());
+    }
+
+    /** A checkout that is older than a case runs this checkout's benchmark classes with its own libraries. */
+    private String classPathOf(Class<?> main) {
+        String classFile = main.getName().replace('.', '/') + ".class";
+        if (Stream.of(classPath.split(File.pathSeparator, -1)).anyMatch(entry -> new File(entry, classFile).isFile())) {
+            return classPath;
+        }
+        URI ownClasses = URI.create(
+                main.getProtectionDomain().getCodeSource().getLocation().toString());
+        return Path.of(ownClasses) + File.pathSeparator + classPath;
     }
 
     private static String classPathIn(Path checkout) {
