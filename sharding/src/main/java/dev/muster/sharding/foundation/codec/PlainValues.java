@@ -179,7 +179,7 @@ final class PlainValues {
         Check known = checks.get(type);
         if (known != null) {
             return known;
-        } else if (!isPlainRecord(type)) {
+        } else if (!isPlainRecord(type) || !hasAccessibleFields(raw)) {
             return NEVER;
         }
         List<FieldCheck> fields = new ArrayList<>();
@@ -219,6 +219,11 @@ final class PlainValues {
                 && accessors.size() == components.size()
                 && components.stream()
                         .allMatch(component -> component.reader().equals(accessors.get(WireNames.nameOf(component))));
+    }
+
+    /** A module may export a record's package without opening it. Only the accessors can then be used. */
+    private static boolean hasAccessibleFields(Class<?> record) {
+        return record.getModule().isOpen(record.getPackageName(), PlainValues.class.getModule());
     }
 
     private static Field fieldOf(Component component) {

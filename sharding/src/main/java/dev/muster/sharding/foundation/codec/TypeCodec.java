@@ -297,8 +297,10 @@ public final class TypeCodec {
             return full.ignored().isEmpty()
                     && full.absent().isEmpty()
                     && full.change().isEmpty()
-                    && Arrays.equals(
-                            writer().writeValueAsBytes(value), writer().writeValueAsBytes(full.valueEvenIfPartial()));
+                    && (Objects.equals(value, full.valueEvenIfPartial())
+                            || Arrays.equals( // Records compare their arrays by identity.
+                                    writer().writeValueAsBytes(value),
+                                    writer().writeValueAsBytes(full.valueEvenIfPartial())));
         } catch (UnserializableMessage | JsonProcessingException unreadable) {
             return false;
         }

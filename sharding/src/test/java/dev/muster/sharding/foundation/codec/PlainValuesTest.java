@@ -6,7 +6,11 @@ import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
 import java.io.IOException;
+import java.lang.module.Configuration;
+import java.lang.module.ModuleFinder;
 import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -20,6 +24,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -28,8 +33,10 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @Tag("extended")
 class PlainValuesTest {
@@ -161,6 +168,34 @@ class PlainValuesTest {
         }
         assertThat(intact).isGreaterThan(3000);
         assertThat(damaged).isGreaterThan(100);
+    }
+
+    @Test
+    void a_record_of_a_package_that_is_exported_but_not_open_is_stored(@TempDir Path module) throws Exception {
+        Path descriptor = Files.writeString(module.resolve("module-info.java"), "module money { exports money; }");
+        Path source = Files.writeString(
+                module.resolve("Money.java"), "package money; public record Money(long cents, String currency) {}");
+        ToolProvider.getSystemJavaCompiler()
+                .run(null, null, null, "-d", module.toString(), descriptor.toString(), source.toString());
+        Configuration resolved =
+                ModuleLayer.boot().configuration().resolve(ModuleFinder.of(module), ModuleFinder.of(), Set.of("money"));
+        Class<?> type = ModuleLayer.boot()
+                .defineModulesWithOneLoader(resolved, getClass().getClassLoader())
+                .findLoader("money")
+                .loadClass("money.Money");
+        Object money = type.getConstructor(long.class, String.class).newInstance(5L, "EUR");
+        TypeCodec codec = TypeCodec.of(type);
+
+        Cbor stored = codec.encodeForStorage(money);
+
+        assertThat(codec.decode(stored)).isEqualTo(money);
+    }
+
+    @Test
+    void a_value_that_can_be_decoded_but_not_encoded_is_read() {
+        Cbor stored = TypeCodec.of(String.class).encode("UND");
+
+        assertThat(TypeCodec.of(Locale.class).decode(stored)).isEqualTo(Locale.forLanguageTag("UND"));
     }
 
     @Test
