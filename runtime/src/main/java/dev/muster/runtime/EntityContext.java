@@ -17,7 +17,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.pipe.OwnedResources;
-import dev.muster.sharding.core.pipe.SelfPassivation;
 import dev.muster.sharding.foundation.subscription.FollowedSource;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
@@ -233,6 +232,6 @@ public final class EntityContext<E extends Entity<E>> {
      * another handler runs first, so that its changes to the entity's fields are not lost.
      */
     public void passivate() {
-        SelfPassivation.request(behavior);
+        behavior.requestPassivation();
     }
 }

@@ -82,7 +82,7 @@ class ShardingLayersTest {
             runtime:                foundation.memory foundation.observation foundation.subscription foundation.threads
             runtime.ApplicationKit: testkit.simulation
             runtime.EntityContext:  core.behavior.EntityBehavior testkit.simulation
-            runtime.EntityContext:  core.pipe.OwnedResources core.pipe.SelfPassivation
+            runtime.EntityContext:  core.pipe.OwnedResources
             runtime.admin:          spi.RepairPreview foundation.codec.DeletionHold
             runtime.api:            foundation.json foundation.schema spi.RejectionCodes spi.WorkflowRuntime
             runtime.consumer:       testkit.simulation foundation.codec.DeletionHold

@@ -134,7 +134,7 @@ public sealed interface BehaviorOutput {
     record Follow(String key, @Nullable FollowedSource<?> source) implements BehaviorOutput {}
 
     /** Passivates the entity unless another handler has run since it asked for that. */
-    record Passivate() implements BehaviorOutput {}
+    record Passivate(long handlerCount) implements BehaviorOutput {}
 
     /** Sends a message that was deferred while the handler ran. */
     record Send(Runnable message) implements BehaviorOutput {}

@@ -133,6 +133,12 @@ public final class EntityBehavior {
         sideEffects.addOutput(new BehaviorOutput.Follow(key, source));
     }
 
+    /** Asks for a passivation, which begins once the running code has succeeded. */
+    public void requestPassivation() {
+        requireInUserCode("passivate()");
+        sideEffects.addOutput(new BehaviorOutput.Passivate(handlerCount));
+    }
+
     public void setFeatures(FeatureSource source) {
         features = source;
     }
@@ -150,11 +156,6 @@ public final class EntityBehavior {
     /** Returns how many handlers have been started, apart from those of watched queries. */
     public long handlerCount() {
         return handlerCount;
-    }
-
-    /** Returns whether the running handler is that of a watched query. */
-    public boolean isEvaluatingQuery() {
-        return isEvaluatingQuery;
     }
 
     /** Returns {@link EntityEnvironment#host}, or throws if the constructor is still running. */

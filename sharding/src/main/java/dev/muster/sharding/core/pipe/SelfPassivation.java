@@ -16,9 +16,8 @@ import java.time.Duration;
  * Not thread safe.
  */
 public final class SelfPassivation implements EntityFeature, FeatureInput {
-    public static final Type TYPE = new Type(
-            subject -> subject instanceof BehaviorOutput.Passivate || subject == SelfPassivation.class,
-            SelfPassivation::new);
+    public static final Type TYPE =
+            new Type(subject -> subject instanceof BehaviorOutput.Passivate, SelfPassivation::new);
 
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
@@ -32,15 +31,6 @@ public final class SelfPassivation implements EntityFeature, FeatureInput {
         this.instance = instance;
     }
 
-    /** Notes that the running code has asked for a passivation, which begins when that code has succeeded. */
-    public static void request(EntityBehavior behavior) {
-        SelfPassivation passivation = behavior.featureFor("passivate()", SelfPassivation.class);
-        if (!behavior.isEvaluatingQuery()) { // The output gets a watched query rejected.
-            passivation.requestedAt = behavior.handlerCount();
-        }
-        behavior.sideEffects().addOutput(new BehaviorOutput.Passivate());
-    }
-
     @Override
     public boolean needs(Need need) {
         return need == Need.EVICTION && requestedAt == instance.behavior().handlerCount();
@@ -48,6 +38,7 @@ public final class SelfPassivation implements EntityFeature, FeatureInput {
 
     @Override
     public void perform(BehaviorOutput output, Turn turn) {
+        requestedAt = ((BehaviorOutput.Passivate) output).handlerCount();
         evictIfWanted();
     }
 
