@@ -244,7 +244,7 @@ public final class NodeConfig {
 
     /** Uses every index of the system properties, because Pekko would add the elements at the others to the list. */
     private static ConfigValue toIndexed(String key, ConfigList list, SortedSet<String> indexes) {
-        if (list.size() < indexes.size()) {
+        if (list.size() < indexes.size() || FIXED_SETTINGS.containsKey(key)) {
             throw new ConfigException.BadValue(
                     key, "Muster sets this list itself. Remove the system property " + key + "." + indexes.last());
         }

@@ -248,6 +248,16 @@ class NodeConfigTest {
     }
 
     @Test
+    void a_system_property_for_a_list_that_muster_fixes_is_refused_by_name() {
+        String key = "pekko.cluster.configuration-compatibility-check.sensitive-config-paths.muster.0";
+        Config properties = ConfigFactory.parseString(key + " = shop");
+        Config built = configOf("", key + " = shop");
+
+        assertThatThrownBy(() -> NodeConfig.withIndexedLists(built, properties))
+                .hasMessageContaining("Remove the system property " + key);
+    }
+
+    @Test
     void lists_that_system_properties_set_by_index_pass_the_validation_of_pekko() {
         String instruments = "pekko.remote.artery.advanced.instruments";
         String text = instruments + ".2 = shop.Tracing, pekko.cluster.roles.1 = other";
