@@ -4,6 +4,9 @@ import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.muster.sharding.core.entity.RequestRejector;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import java.nio.file.Path;
@@ -29,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** A node of an old release of an application and one of a new release serve the same entities. */
 @SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
@@ -126,6 +130,30 @@ class TwoReleasesTest {
         assertThat(early.get(3)).succeedsWithin(1, TimeUnit.MINUTES).isEqualTo("new -3 EURO null");
         patiently().until(() -> NewTill.REFUNDED.size() == 2);
         assertThat(NewTill.REFUNDED).containsExactlyInAnyOrder("t 1", "t 4");
+    }
+
+    @Test
+    void the_owner_logs_once_why_it_refuses_an_ask() {
+        Logger rejector = (Logger) LoggerFactory.getLogger(RequestRejector.class);
+        Sharding old = start(OldTill.class, OldTill::new, TestNode.PATIENT);
+        old.entity(OldTill.class, "t").await(new OldTill.Pay(0, OldTill.Coin.EURO));
+        EntityRef<NewTill> till =
+                start(NewTill.class, NewTill::new, TestNode.PATIENT).entity(NewTill.class, "t");
+        rejector.setLevel(Level.INFO);
+        try (CapturedLog log = new CapturedLog()) {
+            patiently()
+                    .until(() -> till.ask(new NewTill.Refund(1), Duration.ofMillis(500))
+                            .handle((reply, failure) -> String.valueOf(failure).contains("cannot do this yet"))
+                            .toCompletableFuture()
+                            .join());
+
+            assertThat(log.containing("muster.keep-rollback is off"))
+                    .singleElement()
+                    .asString()
+                    .contains("Till has no request [Refund]");
+        } finally {
+            rejector.setLevel(null);
+        }
     }
 
     @Test

@@ -78,7 +78,8 @@ final class AttachedConsumer<V> {
             LOG.warn(
                     "The consumer [{}] continues from offsets that may have passed erasures without handling them. If"
                             + " entities of [{}] were erased before it had an erasure handler on all nodes, reset it"
-                            + " and rebuild its output",
+                            + " and rebuild its output. This also appears when muster.keep-rollback is turned off, and"
+                            + " needs no action if every release had the handler",
                     name(),
                     typeName);
         }

@@ -33,12 +33,14 @@ public final class RequestRejector {
     private final Platform platform;
     private final AtomicLong nextDropLogNanos;
     private final AtomicLong nextWaitLogNanos;
+    private final AtomicLong nextRefusalLogNanos;
     private final LogQuota rejectionLog = new LogQuota();
 
     RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform) {
         this.platform = platform;
         this.nextDropLogNanos = new AtomicLong(platform.nanoTime());
         this.nextWaitLogNanos = new AtomicLong(platform.nanoTime());
+        this.nextRefusalLogNanos = new AtomicLong(platform.nanoTime());
         this.counters = counters;
         this.restartTracker = restartTracker;
     }
@@ -49,6 +51,12 @@ public final class RequestRejector {
             dropTell(delivery.label() + " cannot do this, and no rollout is in progress: " + reason.getMessage());
         } else {
             String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
+            if (isLogDue(nextRefusalLogNanos)) { // An outside caller gets no details.
+                LOG.info(
+                        "A request is refused until the rollout has ended and muster.keep-rollback is off (logged at"
+                                + " most once a minute for each type): [{}]",
+                        text);
+            }
             delivery.replyTo().requestRetry(delivery, text + "; probably a new release is being rolled out");
         }
     }
