@@ -229,7 +229,9 @@ public final class Bench {
     private static boolean runCase(Case benchCase, BenchOptions options) throws IOException, InterruptedException {
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         String command = (benchCase.name() + " " + options).trim();
-        BenchRun metadata = new BenchRun(command, now.toString(), HostMachine.describe(), List.of(), List.of());
+        String commit = System.getProperty("muster.bench.commit", "");
+        List<String> notes = commit.isEmpty() ? List.of() : List.of("commit " + commit);
+        BenchRun metadata = new BenchRun(command, now.toString(), HostMachine.describe(), notes, List.of());
         Path file = resultsDirectory(options)
                 .resolve(benchCase.name() + "-" + now.toString().replaceAll("[-:]", "") + ".json");
         try (ResultSheet sheet = new ResultSheet(metadata, file);

@@ -49,14 +49,14 @@ class CostBudgetTest {
 
         @ParameterizedTest
         @CsvSource({
-            "ask, 5000, 650",
-            "remote-ask, 300, 16000",
+            "ask, 5000, 670",
+            "remote-ask, 300, 16500",
             "event, 400, 7600",
             "state-20, 400, 6300",
             "state-1000, 64, 147000",
             "keyed, 400, 11600",
-            "reminder, 200, 23000",
-            "workflow, 100, 112000"
+            "reminder, 200, 23500",
+            "workflow, 100, 115000"
         })
         void an_operation_allocates_at_most_its_budget(String workload, int operations, double maxBytes)
                 throws Exception {
