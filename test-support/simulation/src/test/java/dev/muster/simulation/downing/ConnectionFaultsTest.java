@@ -43,7 +43,7 @@ class ConnectionFaultsTest {
     }
 
     @Test
-    void a_proxy_restart_of_half_a_lease_costs_no_lease() {
+    void a_proxy_restart_of_half_a_lease_usually_costs_no_lease() {
         assertThat(findViolations(Seeds.share(10), Set.of(), run -> run.restartProxy(PROXY_RESTART_NANOS)))
                 .isEmpty();
     }
