@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -41,6 +42,7 @@ class DeploymentBrowserIT {
 
     private static List<Server> servers = List.of();
     private static Nginx nginx;
+    private static Path holdFile;
 
     /** The number of acknowledged events. Each event adds its own number to the counter. */
     private static long events;
@@ -49,6 +51,7 @@ class DeploymentBrowserIT {
 
     @BeforeAll
     static void startProxy(@TempDir Path directory) throws IOException {
+        holdFile = LivePagesNode.holdFileIn(directory);
         servers = Server.cluster(2, LivePagesNode.class, directory);
         nginx = new Nginx(
                 directory,
@@ -114,7 +117,8 @@ class DeploymentBrowserIT {
         awaitResponseToEachStream(beforeStop, 502);
         pages.remove("bob").close();
 
-        // The cluster needs both nodes to form, so this one cannot finish its start. Only its API port is open.
+        // This node cannot finish its start, so only its API port is open.
+        Files.createFile(holdFile);
         int beforeStart = nginx.requests().size();
         Server held = servers.get(1);
         held.start();
@@ -124,6 +128,7 @@ class DeploymentBrowserIT {
                         .skip(beforeStart)
                         .anyMatch(new Nginx.Request(204, API_WATCH)::equals));
         assertThat(held.isReady()).isFalse();
+        Files.delete(holdFile);
         startStoppedServers();
         addEvents();
         open("dee");

@@ -1,5 +1,7 @@
 package dev.muster.samples.demo;
 
+import static org.awaitility.Awaitility.await;
+
 import dev.muster.runtime.Node;
 import dev.muster.runtime.web.HttpProblem;
 import dev.muster.runtime.web.Routes;
@@ -8,6 +10,8 @@ import dev.muster.runtime.web.WebResponse;
 import dev.muster.samples.Counter;
 import dev.muster.sharding.FeedPosition;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
@@ -51,7 +55,14 @@ public final class LivePagesNode {
                 .startOrExit();
     }
 
+    /** Returns the file that keeps the nodes of a directory from finishing their start for as long as it exists. */
+    static Path holdFileIn(Path directory) {
+        return directory.resolve("hold");
+    }
+
     private static void registerRoutes(Node node, Routes routes) {
+        Path hold = holdFileIn(Path.of(System.getProperty("muster.demo.folder")));
+        await().atMost(Duration.ofMinutes(5)).until(() -> Files.notExists(hold));
         routes.get("/", request -> respondWith("text/html", PAGE))
                 .get("/page.js", request -> respondWith("text/javascript", SCRIPT))
                 .resource("/favicon.svg", "demo/favicon.svg")
