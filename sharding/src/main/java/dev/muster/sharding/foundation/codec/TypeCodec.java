@@ -297,12 +297,21 @@ public final class TypeCodec {
             return full.ignored().isEmpty()
                     && full.absent().isEmpty()
                     && full.change().isEmpty()
-                    && (Objects.equals(value, full.valueEvenIfPartial())
-                            || Arrays.equals( // Records compare their arrays by identity.
-                                    writer().writeValueAsBytes(value),
-                                    writer().writeValueAsBytes(full.valueEvenIfPartial())));
-        } catch (UnserializableMessage | JsonProcessingException unreadable) {
+                    && Arrays.equals(encodeToCompare(value), encodeToCompare(full.valueEvenIfPartial()));
+        } catch (UnserializableMessage unreadable) {
             return false;
+        }
+    }
+
+    /**
+     * Returns no bytes for a value that can be decoded but not encoded. A record's {@code equals} is no alternative: it
+     * compares arrays by identity, and on JDK 17 it keeps the record's class loader alive.
+     */
+    private byte[] encodeToCompare(@Nullable Object value) {
+        try {
+            return writer().writeValueAsBytes(value);
+        } catch (JsonProcessingException unwritable) {
+            return Cbor.EMPTY.bytes();
         }
     }
 

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -52,22 +55,32 @@ class CborEncoderTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 13, 14, 15, 16, 40})
     void no_part_of_a_value_stays_reachable(int depth) throws IOException {
-        WeakReference<?> innermost = encodeAndForget(depth);
-
-        for (int attempt = 0; attempt < 10 && innermost.get() != null; attempt++) {
-            System.gc();
-        }
-
-        assertThat(innermost.get()).isNull();
+        assertCollected(encodeAndForget(depth, value -> value));
     }
 
-    private static WeakReference<?> encodeAndForget(int depth) throws IOException {
+    @Test
+    void no_element_of_an_outermost_container_stays_reachable() throws IOException {
+        assertCollected(encodeAndForget(0, List::of));
+        assertCollected(encodeAndForget(0, Set::of));
+        assertCollected(encodeAndForget(0, value -> new ArrayList<>(List.of(value))));
+        assertCollected(encodeAndForget(0, value -> Map.of("key", value)));
+        assertCollected(encodeAndForget(0, value -> new Nested[] {value}));
+    }
+
+    private static void assertCollected(WeakReference<?> reference) {
+        for (int attempt = 0; attempt < 10 && reference.get() != null; attempt++) {
+            System.gc();
+        }
+        assertThat(reference.get()).isNull();
+    }
+
+    private static WeakReference<?> encodeAndForget(int depth, Function<Nested, Object> wrap) throws IOException {
         Nested innermost = new Nested(null, null);
         Nested value = innermost;
         for (int level = 0; level < depth; level++) {
             value = new Nested(value, null);
         }
-        CborEncoder.encode(WRITER, value);
+        CborEncoder.encode(WRITER, wrap.apply(value));
         return new WeakReference<>(innermost);
     }
 
