@@ -36,6 +36,12 @@ public final class RoutedCluster implements AutoCloseable {
     private final int maxGossipMillis;
     private final List<RoutedNode> nodes = new ArrayList<>();
     private final Map<String, AllocationModel> allocations = new LinkedHashMap<>();
+    private MessageFilter lostMessages = (from, to, message) -> false;
+
+    /** Selects messages between two nodes. */
+    public interface MessageFilter {
+        boolean matches(RoutedNode from, RoutedNode to, Object message);
+    }
 
     /** Receives what an oracle needs to know about the cluster. */
     public interface Observer {
@@ -121,6 +127,11 @@ public final class RoutedCluster implements AutoCloseable {
         afterMillis(random.nextInt(3000, 5000), () -> remove(node));
     }
 
+    /** Drops these messages of the routers and streams from now on. Gossip and shard allocation still work. */
+    public void lose(MessageFilter messages) {
+        lostMessages = messages;
+    }
+
     private void remove(RoutedNode node) {
         gossip(node, RoutedNode.Status.REMOVED);
         afterMillis(
@@ -153,7 +164,7 @@ public final class RoutedCluster implements AutoCloseable {
     ActorRef connect(RoutedNode from, RoutedNode to, String name) {
         long[] lastArrivalNanos = {0};
         return newRef(to.address(), name, (message, sender) -> {
-            if (from.isRunning()) {
+            if (from.isRunning() && !lostMessages.matches(from, to, message)) {
                 observer.onMessage(from, to, message);
                 long nowNanos = simulation.scheduler().nanoTime();
                 lastArrivalNanos[0] = Math.max(lastArrivalNanos[0], nowNanos + drawLatencyNanos());

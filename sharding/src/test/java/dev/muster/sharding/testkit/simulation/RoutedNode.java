@@ -110,6 +110,10 @@ public final class RoutedNode implements ClusterAccess, NodeEndpoint {
         return process;
     }
 
+    public ShardingNode sharding() {
+        return sharding;
+    }
+
     public boolean hosts(String typeName) {
         return hostsType.test(typeName);
     }
