@@ -13,7 +13,9 @@ import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestRejected;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Queue;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +26,7 @@ class RefusedMessagesResetTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private volatile RequestContext context = RequestContext.empty();
+    private final Queue<String> sent = new ConcurrentLinkedQueue<>();
 
     static final class Account extends EventSourcedEntity<Account, Integer, Account.Added> {
         record Added() {}
@@ -67,6 +70,8 @@ class RefusedMessagesResetTest {
             eraseAndAwaitRefusal(node);
             join(node.entity(Account.class, "a").ask(new Account.Add(), TIMEOUT));
             join(node.entity(Account.class, "a").ask(new Account.Add(), TIMEOUT));
+            // An event that is handled with the tenant is not refused, and would be delivered before the replay too.
+            await().atMost(TIMEOUT).until(() -> String.join("", sent).endsWith("erasure;event;event;"));
             context = RequestContext.of("tenant", "acme");
 
             join(node.consumer("copy").reset());
@@ -112,6 +117,7 @@ class RefusedMessagesResetTest {
 
     private void append(Sender to, String text) {
         to.withContext(context).send(Directory.class, "acme", new Directory.Append(text));
+        sent.add(text);
     }
 
     private static void eraseAndAwaitRefusal(Node node) {
