@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Plan;
+import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
@@ -88,6 +90,20 @@ class CallBlockingTest {
 
         assertThat(workflow.await(Scripted.end()).phase()).isEqualTo(WorkflowStatus.Phase.DONE);
         assertThat(workflow.await(new Scripted.GetText())).isEqualTo("receipt");
+    }
+
+    @Test
+    void a_call_that_outlasts_its_node_is_not_counted_as_a_lost_message() {
+        CompletableFuture<String> receipt = new CompletableFuture<>();
+        Sharding sharding = start(steps -> steps.step("charge", plan -> steps.call(key -> receipt)));
+        ShardingStats counters = ShardingStats.of(kit.system());
+        sharding.entity(Scripted.class, "w").await(Scripted.start(new Plan("")));
+        patiently().until(() -> receipt.getNumberOfDependents() > 0);
+        kit.shutdownTestKit();
+
+        receipt.complete("receipt");
+
+        assertThat(counters.undeliveredRequests.sum()).isZero();
     }
 
     @Test

@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -305,7 +304,6 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     private boolean isHeld;
 
     private boolean isCheckingHold;
-    private volatile boolean isStopped;
     /** Whether a skip has stopped the batch in progress, so that the reader must be replaced when that batch ends. */
     private boolean isReaderOutdated;
 
@@ -386,7 +384,6 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
 
     @Override
     public void onStopped() {
-        isStopped = true;
         consumers.onShareStopped(id());
     }
 
@@ -532,15 +529,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         long currentAttempt = attempt;
         enterPhase(Phase.READING);
         pipe(
-                unlessStopped(requireReader().readBatch()),
+                requireReader().readBatch(),
                 time -> new Read(currentAttempt, time),
                 failed -> new Failed(currentAttempt, rememberAndDescribe(failed)));
-    }
-
-    /** Stopping fails the read that an idle share waits for, which would be reported as a dropped message. */
-    private <T> CompletionStage<T> unlessStopped(CompletionStage<T> read) {
-        return read.exceptionallyCompose(
-                failed -> isStopped ? new CompletableFuture<>() : CompletableFuture.failedFuture(failed));
     }
 
     private Effect<Void> onRead(Read read) {

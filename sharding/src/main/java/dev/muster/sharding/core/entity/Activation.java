@@ -294,8 +294,7 @@ public final class Activation extends EntityMailbox {
             case REFUSE_AS_STOPPED -> inputOf(subject).refuse(this, Refusal.STOPPED, null);
             case REFUSE_DURING_BACKOFF -> inputOf(subject).refuse(this, Refusal.BACKING_OFF, null);
             case REFUSE_WITHOUT_LEASE -> inputOf(subject).refuse(this, Refusal.AWAITING_LEASE, null);
-            case COUNT_AS_UNDELIVERED ->
-                entities().counters().undeliveredRequests.increment();
+            case COUNT_AS_UNDELIVERED -> discardIfPipeResult(inputOf(subject));
             case REFUSE_QUEUED_AS_START_FAILED -> refuseQueued(Refusal.START_FAILED, causeOf(subject));
             case REFUSE_QUEUED_AS_STOPPED -> refuseQueued(Refusal.STOPPED, null);
             case REFUSE_QUEUED_DURING_BACKOFF -> forEachQueued(this::dispatch);
@@ -705,6 +704,12 @@ public final class Activation extends EntityMailbox {
         return storage == EntityStorage.NONE ? "the list of remembered entities" : storage.displayName();
     }
 
+    private static void discardIfPipeResult(EntityInput input) {
+        if (input.kind() == Input.OwnWork.PIPE_RESULT && input.message() instanceof FeatureInput result) {
+            result.discard();
+        }
+    }
+
     private static EntityInput inputOf(@Nullable Object subject) {
         return (EntityInput) Objects.requireNonNull(subject);
     }
@@ -746,10 +751,7 @@ public final class Activation extends EntityMailbox {
     void onMailboxClosed() {
         InputQueue left = removeQueue();
         if (left != null) {
-            entities()
-                    .counters()
-                    .undeliveredRequests
-                    .add(left.stash().count(input -> input.kind() == Input.OwnWork.PIPE_RESULT));
+            left.stash().forEach(Activation::discardIfPipeResult);
         }
         updateCharge();
         host.onClosed().accept(this);

@@ -16,6 +16,9 @@ public interface FeatureInput {
         return Input.OwnWork.CONTINUATION;
     }
 
+    /** Is called instead of {@link #handle} if the input is a pipe's result, and no instance can receive it. */
+    default void discard() {}
+
     /** Is called instead of {@link #handle} if the input is a {@link Input.Request} and the entity cannot start. */
     default void refuse(String reason) {}
 }

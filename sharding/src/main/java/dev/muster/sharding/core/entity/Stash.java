@@ -4,6 +4,7 @@ import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -92,8 +93,8 @@ final class Stash {
         return messages.isEmpty();
     }
 
-    long count(Predicate<EntityInput> condition) {
-        return messages.stream().filter(condition).count();
+    void forEach(Consumer<EntityInput> action) {
+        messages.forEach(action);
     }
 
     boolean anyMatch(Predicate<EntityInput> condition) {

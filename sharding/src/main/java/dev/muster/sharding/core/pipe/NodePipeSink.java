@@ -46,7 +46,7 @@ record NodePipeSink(
         }
         owner.onResultQueued(this);
         if (!mailbox.tell(result)) {
-            mailbox.entities().counters().undeliveredRequests.increment();
+            result.discard();
         }
     }
 

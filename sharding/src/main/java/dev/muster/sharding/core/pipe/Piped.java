@@ -22,13 +22,21 @@ public record Piped(
         return Input.OwnWork.PIPE_RESULT;
     }
 
+    /** A workflow or a consumer repeats the work from its stored state, so it has lost nothing. */
+    @Override
+    public void discard() {
+        if (!countedBy.behavior().resumesOwnWork()) {
+            countedBy.mailbox().entities().counters().undeliveredRequests.increment();
+        }
+    }
+
     @Override
     public void handle(EntityInstance instance) {
         EntityMailbox mailbox = instance.mailbox();
         sink.owner().onResultDequeued(sink);
         Duration resendInterval = sink.resendInterval();
         if (sink.owner().isObsolete(sink.instanceNumber(), resendInterval != null)) {
-            mailbox.entities().counters().undeliveredRequests.increment();
+            discard();
         } else if (resendInterval != null && !hasAwaitedResend && sink.isInstanceStopped()) {
             // Its parked request may be about to start the work again.
             sink.instance().mailbox().tellAfter(resendInterval, new Piped(sink, request, trace, true, countedBy));
