@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class RecordedVoters {
     /**
      * The number of members beyond a majority to which Pekko's shard coordinator writes each allocation. This is the
-     * default of {@code pekko.cluster.sharding.coordinator-state.write-majority-plus}.
+     * minimum of {@code pekko.cluster.sharding.coordinator-state.write-majority-plus}.
      */
-    private static final int EXTRA_ALLOCATION_REPLICAS = 3;
+    public static final int EXTRA_ALLOCATION_REPLICAS = 3;
 
     private final NodeId self;
     private final PlantedFaults faults;

@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.routing;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.downing.ShardRegions;
+import dev.muster.membership.record.RecordedVoters;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
@@ -32,6 +33,13 @@ final class PekkoSharding {
     private static final Duration MIN_JOURNAL_TIMEOUT = Duration.ofSeconds(5);
     private static final List<String> STATE_TIMEOUT_KEYS =
             List.of("updating-state-timeout", "waiting-for-state-timeout");
+
+    /** Pekko's defaults. The survivors of a dead majority rely on them to find every shard allocation. */
+    private static final Map<String, Integer> MIN_EXTRA_REPLICAS = Map.of(
+            "coordinator-state.write-majority-plus",
+            RecordedVoters.EXTRA_ALLOCATION_REPLICAS,
+            "coordinator-state.read-majority-plus",
+            5);
 
     /** Keeps Pekko's own coordinator from opening a private journal file, and from stopping if it cannot. */
     private static final Config WITHOUT_STORE = ConfigFactory.parseMap(Map.of(
@@ -94,6 +102,11 @@ final class PekkoSharding {
                 "passivation.strategy", "none",
                 "remember-entities-store", "eventsourced",
                 "remember-entities", remembers));
+        MIN_EXTRA_REPLICAS.forEach((key, minimum) -> {
+            if (!baseConfig.getString(key).equalsIgnoreCase("all")) {
+                overrides.put(key, Math.max(baseConfig.getInt(key), minimum));
+            }
+        });
         if (remembers) {
             STATE_TIMEOUT_KEYS.forEach(key ->
                     overrides.put(key, Collections.max(List.of(baseConfig.getDuration(key), MIN_JOURNAL_TIMEOUT))));

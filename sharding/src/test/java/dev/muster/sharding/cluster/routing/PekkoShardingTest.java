@@ -6,7 +6,10 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.Remember;
 import java.time.Duration;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PekkoShardingTest {
     private static final String UPDATE = "updating-state-timeout";
@@ -19,6 +22,20 @@ class PekkoShardingTest {
                 .isEqualTo(Duration.ofMillis(500));
         assertThat(PekkoSharding.shardingConfig(QUICK, Remember.ENTITIES).getDuration(UPDATE))
                 .isEqualTo(Duration.ofSeconds(5));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 3, 5", "4, 4, 5", "9, 9, 9", "all, all, all"})
+    void a_shard_allocation_never_has_fewer_replicas_than_by_default(String configured, String write, String read) {
+        Config custom = ConfigFactory.parseMap(Map.of(
+                        "coordinator-state.write-majority-plus", configured,
+                        "coordinator-state.read-majority-plus", configured))
+                .withFallback(QUICK);
+
+        Config state = PekkoSharding.shardingConfig(custom, Remember.NOTHING).getConfig("coordinator-state");
+
+        assertThat(state.getString("write-majority-plus")).isEqualTo(write);
+        assertThat(state.getString("read-majority-plus")).isEqualTo(read);
     }
 
     @Test
