@@ -26,6 +26,7 @@ public final class CassandraProxy implements AutoCloseable {
     private final AtomicReference<@Nullable Direction> nextDrop = new AtomicReference<>();
     private volatile CountDownLatch unfrozen = new CountDownLatch(0);
     private ServerSocket server;
+    private Thread acceptor;
 
     /** The direction in which to drop data. */
     public enum Direction {
@@ -42,7 +43,7 @@ public final class CassandraProxy implements AutoCloseable {
         this.target = target;
         this.server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         this.port = server.getLocalPort();
-        startAccepting(server);
+        this.acceptor = startAccepting(server);
     }
 
     /** Returns the address for clients, as {@code host:port}. */
@@ -82,6 +83,11 @@ public final class CassandraProxy implements AutoCloseable {
     /** Closes all connections and stops listening. */
     public void disconnect() throws IOException {
         server.close();
+        try {
+            acceptor.join(); // The port stays bound until this thread has returned from accept().
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
         for (Socket socket : sockets) {
             socket.close();
         }
@@ -91,7 +97,7 @@ public final class CassandraProxy implements AutoCloseable {
     /** Starts listening again on the same port. */
     public void resumeListening() throws IOException {
         server = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
-        startAccepting(server);
+        acceptor = startAccepting(server);
     }
 
     @Override
@@ -99,8 +105,8 @@ public final class CassandraProxy implements AutoCloseable {
         disconnect();
     }
 
-    private void startAccepting(ServerSocket listening) {
-        startDaemonThread(() -> {
+    private Thread startAccepting(ServerSocket listening) {
+        return startDaemonThread(() -> {
             while (true) {
                 Socket client = listening.accept();
                 int colon = target.lastIndexOf(':');
@@ -134,7 +140,7 @@ public final class CassandraProxy implements AutoCloseable {
         }
     }
 
-    private static void startDaemonThread(IoTask task) {
+    private static Thread startDaemonThread(IoTask task) {
         Thread thread = new Thread(() -> {
             try {
                 task.run();
@@ -146,6 +152,7 @@ public final class CassandraProxy implements AutoCloseable {
         });
         thread.setDaemon(true);
         thread.start();
+        return thread;
     }
 
     private interface IoTask {
