@@ -154,6 +154,9 @@ final class TableFiller {
 
     /** Returns a future that fails with the first failure, or completes when the filler is stopped. */
     synchronized CompletableFuture<Void> start() {
+        if (!table.progress().isReady()) {
+            LOG.info("Building the view [{}]", name.view());
+        }
         advance();
         return ended;
     }

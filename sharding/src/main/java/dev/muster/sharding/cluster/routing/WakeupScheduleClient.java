@@ -156,7 +156,8 @@ final class WakeupScheduleClient {
             } else {
                 completeRegistration(
                         pending,
-                        new IllegalStateException("the actor that stores the wake-up schedule has terminated"));
+                        new IllegalStateException(
+                                "cannot store the wake-up schedule; check the store and the node's lease"));
             }
         }
     }
