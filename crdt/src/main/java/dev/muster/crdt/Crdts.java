@@ -485,7 +485,11 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
         }
     }
 
-    /** Returns the handles on a replica of a test kit. */
+    /**
+     * Returns the handles on a replica of a test kit.
+     *
+     * @hidden because the Javadoc tool of Java 17 crashes on the parameter's type
+     */
     @Internal
     public static ReplicatedData handlesOf(SimulatedReplica replica) {
         return new SimulatedData(replica);
