@@ -99,10 +99,10 @@
     <playwright.version>1.62.0</playwright.version>
     <postgresql.version>42.7.15</postgresql.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <reactive-streams.version>1.0.4</reactive-streams.version>
     <scala.binary.version>2.13</scala.binary.version>
     <scala.version>2.13.18</scala.version>
-    <slf4j.version>2.0.20</slf4j.version>
+    <!-- The version that Logback depends on, so that an application gets it whichever of the two is nearer. -->
+    <slf4j.version>2.0.19</slf4j.version>
     <surefire.version>3.6.1</surefire.version>
     <sqlite.version>3.54.1.0</sqlite.version>
 
@@ -294,6 +294,11 @@
             <groupId>io.netty</groupId>
             <artifactId>*</artifactId>
           </exclusion>
+          <!-- Pekko Streams needs a newer version, which a managed version would select only in this build. -->
+          <exclusion>
+            <groupId>org.reactivestreams</groupId>
+            <artifactId>reactive-streams</artifactId>
+          </exclusion>
         </exclusions>
       </dependency>
       <dependency>
@@ -327,12 +332,6 @@
             <artifactId>checker-qual</artifactId>
           </exclusion>
         </exclusions>
-      </dependency>
-      <!-- Pekko Streams and the Cassandra driver depend on different versions. -->
-      <dependency>
-        <groupId>org.reactivestreams</groupId>
-        <artifactId>reactive-streams</artifactId>
-        <version>${reactive-streams.version}</version>
       </dependency>
       <dependency>
         <groupId>org.scala-lang</groupId>
