@@ -186,7 +186,8 @@ class BrokenConnectionsTest {
         await().atMost(LONG).until(() -> expiresAsNotApplied(box));
 
         CompletableFuture<Void> leave = CompletableFuture.runAsync(nodes.get(2)::close);
-        tellUntil(box, leave::isDone);
+        // A node that receives no messages uses up the budget of its leave, and then waits for its exit in vain.
+        tellUntil(box, Duration.ofSeconds(90), leave::isDone);
         tellUntil(box, () -> !handled.isEmpty());
 
         assertAllArrivedInOrder();
@@ -268,7 +269,11 @@ class BrokenConnectionsTest {
     }
 
     private void tellUntil(EntityRef<Box> box, Callable<Boolean> condition) {
-        await().atMost(LONG).pollInterval(Duration.ofMillis(10)).until(() -> {
+        tellUntil(box, LONG, condition);
+    }
+
+    private void tellUntil(EntityRef<Box> box, Duration timeout, Callable<Boolean> condition) {
+        await().atMost(timeout).pollInterval(Duration.ofMillis(10)).until(() -> {
             box.tell(new Box.Note(sent.getAndIncrement()));
             return condition.call();
         });
