@@ -49,7 +49,7 @@ final class SocketHandshake {
                     || lower.startsWith("sec-websocket-")
                     || SocketMessage.HEADERS.stream().anyMatch(name::equalsIgnoreCase);
             if (!isOwn || lower.equals("authorization")) {
-                shared.put(name, List.copyOf(values));
+                shared.put(name.intern(), List.copyOf(values)); // Thousands of sockets keep the same names.
             }
         });
         return new RequestHead("GET", "", "", shared, upgrade.address(), upgrade.certificates());

@@ -68,7 +68,11 @@ record SocketMessage(int id, String method, String target, Map<String, String> h
             position = header.end();
         }
         return new SocketMessage(
-                id, first.group(2), first.group(3), headers, Arrays.copyOfRange(message, position + 1, message.length));
+                id,
+                first.group(2).intern(),
+                first.group(3),
+                headers,
+                Arrays.copyOfRange(message, position + 1, message.length));
     }
 
     /** Returns the request as if it had come with the headers of the socket's handshake. */

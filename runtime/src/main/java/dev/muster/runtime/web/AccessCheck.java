@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.ScheduledTask;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -36,7 +37,7 @@ record AccessCheck(Callable<CompletionStage<Boolean>> verdict, Executor executor
         private final Runnable renew;
 
         private volatile boolean isCanceled;
-        private volatile CompletableFuture<Boolean> pause = new CompletableFuture<>();
+        private volatile ScheduledTask nextCheck = () -> {};
 
         Schedule(AccessCheck check, Duration interval, Duration timeout, Runnable renew) {
             this.check = check;
@@ -47,25 +48,22 @@ record AccessCheck(Callable<CompletionStage<Boolean>> verdict, Executor executor
 
         /** The random part spreads the checks of clients that have connected together. */
         void scheduleNext() {
-            CompletableFuture<Boolean> next = new CompletableFuture<>();
-            pause = next;
-            if (isCanceled) {
-                return;
-            }
             Duration delay = interval.minusNanos(ThreadLocalRandom.current().nextLong(interval.toNanos() / 4));
-            Object unused = Platform.Real.INSTANCE.orTimeout(next, delay).whenComplete((canceled, expired) -> {
-                if (!isCanceled) {
-                    startCheck();
-                }
-            });
+            nextCheck = Platform.Real.INSTANCE.schedule(delay, this::startCheck);
+            if (isCanceled) {
+                nextCheck.cancel();
+            }
         }
 
         void cancel() {
             isCanceled = true;
-            pause.complete(true);
+            nextCheck.cancel();
         }
 
         private void startCheck() {
+            if (isCanceled) {
+                return;
+            }
             Interruptible caller = new Interruptible();
             CompletableFuture<Boolean> result = new CompletableFuture<>();
             Object unused = Platform.Real.INSTANCE.orTimeout(result, timeout).whenComplete((isAllowed, expired) -> {

@@ -131,7 +131,7 @@ final class HttpCall {
                     Routes.decodePath(head.rawPath()),
                     Objects.requireNonNull(match).parameters(),
                     WebRequest.parseQuery(head.rawQuery()),
-                    Utf8.decode(ByteBuffer.wrap(body), "body"),
+                    body.length == 0 ? "" : Utf8.decode(ByteBuffer.wrap(body), "body"),
                     headers);
             return true;
         } catch (IllegalArgumentException e) {

@@ -3,19 +3,27 @@ package dev.muster.runtime.web;
 import dev.muster.runtime.http.RetryAge;
 import java.time.Instant;
 import java.util.AbstractMap;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The unmodifiable headers of a {@link WebRequest}, which record whether its handler has read the idempotency key. */
+/**
+ * The unmodifiable headers of a {@link WebRequest}, which record whether its handler has read the idempotency key.
+ *
+ * <p>An open stream keeps its request for the access checks, so the headers are in arrays, which are small.
+ */
 final class RequestHeaders extends AbstractMap<String, String> {
     static final String KEY = "Idempotency-Key";
 
     private static final String LAST_EVENT_ID = "Last-Event-ID";
 
-    private final Map<String, String> byName;
+    /** Sorted regardless of case. */
+    private final String[] names;
+
+    private final String[] values;
     private final @Nullable String lastEventId;
     private final Instant receivedAt = Instant.now();
     private volatile boolean wasKeyRead;
@@ -26,19 +34,29 @@ final class RequestHeaders extends AbstractMap<String, String> {
         ignoringCase.putAll(headers);
         lastEventId = ignoringCase.get(LAST_EVENT_ID);
         ignoringCase.computeIfPresent(LAST_EVENT_ID, (name, id) -> SourceMarks.removeFrom(id));
-        byName = Collections.unmodifiableMap(ignoringCase);
+        names = ignoringCase.keySet().toArray(String[]::new);
+        values = ignoringCase.values().toArray(String[]::new);
+    }
+
+    private int indexOf(Object name) {
+        return Arrays.binarySearch(names, (String) name, String.CASE_INSENSITIVE_ORDER);
+    }
+
+    private @Nullable String find(Object name) {
+        int index = indexOf(name);
+        return index < 0 ? null : values[index];
     }
 
     /** A retry's age counts back from its arrival, because it may then wait for a thread or in its handler. */
     Instant firstTried() {
-        String age = byName.get(RetryAge.HEADER);
+        String age = find(RetryAge.HEADER);
         return age == null ? Instant.now() : RetryAge.toFirstTried(age, receivedAt);
     }
 
     /** Returns a header as it has arrived. A handler sees the last event id without the name of its source. */
     @Nullable
     String getOriginal(String name) {
-        return name.equals(LAST_EVENT_ID) ? lastEventId : byName.get(name);
+        return name.equals(LAST_EVENT_ID) ? lastEventId : find(name);
     }
 
     boolean wasRead() {
@@ -59,17 +77,21 @@ final class RequestHeaders extends AbstractMap<String, String> {
         if (name instanceof String text && text.equalsIgnoreCase(KEY)) {
             wasKeyRead = true;
         }
-        return byName.get(name);
+        return find(name);
     }
 
     @Override
     public boolean containsKey(Object name) {
-        return byName.containsKey(name);
+        return indexOf(name) >= 0;
     }
 
     @Override
     public Set<Map.Entry<String, String>> entrySet() {
         wasRead = true;
-        return byName.entrySet();
+        Map<String, String> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        for (int index = 0; index < names.length; index++) {
+            copy.put(names[index], values[index]);
+        }
+        return Collections.unmodifiableMap(copy).entrySet();
     }
 }

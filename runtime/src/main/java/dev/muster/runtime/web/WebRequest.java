@@ -28,9 +28,20 @@ public record WebRequest(
         Map<String, String> headers) {
     /** Creates a request with unmodifiable copies of the maps. */
     public WebRequest {
-        parameters = Collections.unmodifiableMap(new TreeMap<>(parameters));
-        query = Collections.unmodifiableMap(new TreeMap<>(query));
+        parameters = sortedCopy(parameters);
+        query = sortedCopy(query);
         headers = new RequestHeaders(headers);
+    }
+
+    /** An open stream keeps its request, so the usual sizes get a map that is small. */
+    private static Map<String, String> sortedCopy(Map<String, String> values) {
+        TreeMap<String, String> sorted = new TreeMap<>(values);
+        return switch (sorted.size()) {
+            case 0 -> Collections.emptyMap();
+            case 1 ->
+                Collections.singletonMap(sorted.firstKey(), sorted.firstEntry().getValue());
+            default -> Collections.unmodifiableMap(sorted);
+        };
     }
 
     /** Creates a request without headers. */

@@ -66,9 +66,16 @@ class WebSocketScaleTest {
         }
     }
 
+    /** A full collection may leave dead objects in place. The serial collector removes them all in every fourth. */
     private static long usedHeapBytes() {
-        System.gc();
-        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+        long leastBytes = Long.MAX_VALUE;
+        for (int collection = 0; collection < 4; collection++) {
+            System.gc();
+            leastBytes = Math.min(
+                    leastBytes,
+                    ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+        }
+        return leastBytes;
     }
 
     /** Opens the sockets with the headers of a browser, and keeps them alive until its parent has gone. */

@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.threads;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
+import dev.muster.membership.threads.ScheduledTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -63,11 +64,18 @@ public interface Platform {
         private static final PerSystemExtensionId<Real> ID =
                 new PerSystemExtensionId<>(system -> new Real(NodeThreads.of(system)));
 
+        private final NodeThreads threads;
         private final CoarseTimeouts timeouts;
         private final StoreOutage storeOutage = new StoreOutage(System::nanoTime);
 
         private Real(NodeThreads threads) {
+            this.threads = threads;
             this.timeouts = new CoarseTimeouts(threads);
+        }
+
+        /** Runs a task after a delay. While it waits, this needs less memory than a future with a timeout. */
+        public ScheduledTask schedule(Duration delay, Runnable task) {
+            return threads.schedule(delay, Runnable::run, task);
         }
 
         @Override
