@@ -56,6 +56,10 @@ public final class Activation extends EntityMailbox {
     private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration MAX_BACKOFF_WHILE_STOPPING = Duration.ofSeconds(1);
+
+    /** The subject of an input that has ended without showing that the entity works. */
+    private static final Object KEEPS_STREAK = new Object();
+
     private static final Duration DORMANCY_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     private final Host host;
@@ -289,7 +293,7 @@ public final class Activation extends EntityMailbox {
         switch (output) {
             case HANDLE -> handleInOrder(inputOf(subject));
             case SERVE_READ -> serveRead(inputOf(subject));
-            case FINISH_INPUT -> finishInput(subject instanceof Input.Poll);
+            case FINISH_INPUT -> finishInput(subject == KEEPS_STREAK);
             case STASH -> stashOrRefuse(inputOf(subject));
             case REFUSE_AS_STOPPED -> inputOf(subject).refuse(this, Refusal.STOPPED, null);
             case REFUSE_DURING_BACKOFF -> inputOf(subject).refuse(this, Refusal.BACKING_OFF, null);
@@ -432,14 +436,16 @@ public final class Activation extends EntityMailbox {
         if (isDormant() && input.needsOnActivate() && !tryPrepareFor(input)) {
             return;
         }
+        // An entity that is watched, or that starts several failing pipes, would otherwise never back off.
+        boolean keepsStreak = isOnFailureStreak
+                && (input.kind() instanceof Input.Poll
+                        || (input.message() instanceof FeatureInput feature && feature.isObsolete()));
         input.handle(requireInstance());
         if (turns().isAwaitingRevival()) {
             perform(lifecycle().revive(conditions));
             return;
         }
-        // A watched entity would otherwise never back off.
-        boolean isPoll = isOnFailureStreak && input.kind() instanceof Input.Poll;
-        perform(lifecycle().onInputHandled(), isPoll ? Input.Poll.POLL : null);
+        perform(lifecycle().onInputHandled(), keepsStreak ? KEEPS_STREAK : null);
     }
 
     private void serveRead(EntityInput input) {
@@ -477,13 +483,13 @@ public final class Activation extends EntityMailbox {
         }
     }
 
-    private void finishInput(boolean isPoll) {
+    private void finishInput(boolean keepsStreak) {
         if (turns().isCollecting()) {
             return;
         }
         onInputEnded();
         releaseActivationCharge();
-        if (!isPoll) {
+        if (!keepsStreak) {
             endFailureStreak();
         }
         requireInstance().writeIfNeeded();

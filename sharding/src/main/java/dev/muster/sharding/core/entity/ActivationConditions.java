@@ -35,7 +35,7 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     public boolean canRestart() {
         InputQueue queue = mailbox.queueIfPresent();
         return isShardStopping()
-                || (queue != null && queue.stash().hasBackedOffTells())
+                || (queue != null && queue.stash().hasBackedOffInputs())
                 || mailbox.entities()
                         .restartTracker()
                         .failureStreak(mailbox.entityId())

@@ -16,6 +16,11 @@ public interface FeatureInput {
         return Input.OwnWork.CONTINUATION;
     }
 
+    /** Returns whether {@link #handle} will run no handler, so that it says nothing about the entity's health. */
+    default boolean isObsolete() {
+        return false;
+    }
+
     /** Is called instead of {@link #handle} if the input is a pipe's result, and no instance can receive it. */
     default void discard() {}
 

@@ -22,7 +22,9 @@ final class Stash {
     private int pollCount;
     private int askCount;
 
-    /** How many of the oldest requests have waited for a restart backoff. */
+    private int pipeResultCount;
+
+    /** How many of the oldest requests and pipe results have waited for a restart backoff. */
     private int backedOffCount;
 
     private long bytes;
@@ -72,6 +74,10 @@ final class Stash {
     private void count(EntityInput input, int sign) {
         int inputBytes = input.estimatedBytes();
         if (inputBytes == 0) {
+            if (input.kind() == Input.OwnWork.PIPE_RESULT) {
+                pipeResultCount += sign;
+                countBackedOff(sign);
+            }
             return;
         }
         requestCount += sign;
@@ -80,8 +86,12 @@ final class Stash {
         } else if (input.isAwaited()) {
             askCount += sign;
         }
-        backedOffCount = Math.max(0, backedOffCount + Math.min(0, sign));
+        countBackedOff(sign);
         bytes += (long) sign * inputBytes;
+    }
+
+    private void countBackedOff(int sign) {
+        backedOffCount = Math.max(0, backedOffCount + Math.min(0, sign));
     }
 
     /** Returns the estimated size of the stashed requests. */
@@ -110,12 +120,12 @@ final class Stash {
         return requestCount - askCount - pollCount;
     }
 
-    /** Notes that the stashed requests are waiting for a restart backoff. */
+    /** Notes that the stashed requests and pipe results are waiting for a restart backoff. */
     void markBackedOff() {
-        backedOffCount = requestCount;
+        backedOffCount = requestCount + pipeResultCount;
     }
 
-    boolean hasBackedOffTells() {
+    boolean hasBackedOffInputs() {
         return backedOffCount > 0;
     }
 }

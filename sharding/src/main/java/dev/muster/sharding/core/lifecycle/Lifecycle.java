@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Only remembered entities pass through REGISTERING and UNREGISTERING, and through MARKING before ERASING. Inputs
- * are handled only in ACTIVE. They are stashed while the entity waits for a store. BACKING_OFF refuses all but tells,
- * whose senders would not learn of it. For the same reason, tells stay queued if the store fails, and the entity backs
- * off and restarts for them; see {@link RequestObstacle}.
+ * are handled only in ACTIVE. They are stashed while the entity waits for a store. BACKING_OFF refuses all but tells
+ * and the results of pipes, whose loss nobody would notice. For the same reason, tells stay queued if the store fails,
+ * and the entity backs off and restarts for them; see {@link RequestObstacle}.
  * A write that the store rejects restarts the entity, like a failed handler.
  * Without a node lease, an entity neither takes the journal fence nor runs
  * {@code onActivate}, because it may be active on another node. A remembered entity then refuses requests in
@@ -250,6 +250,10 @@ public final class Lifecycle {
         }
         if (input instanceof Request || input == Poll.POLL) {
             return List.of(Output.REFUSE_DURING_BACKOFF);
+        }
+        if (input == OwnWork.PIPE_RESULT) { // It can wait like a tell, but starts no entity.
+            return List.of(
+                    afterBackoff == Control.ACTIVATE ? Output.REFUSE_DURING_BACKOFF : Output.COUNT_AS_UNDELIVERED);
         }
         return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
     }

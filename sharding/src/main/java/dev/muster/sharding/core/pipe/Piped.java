@@ -22,6 +22,11 @@ public record Piped(
         return Input.OwnWork.PIPE_RESULT;
     }
 
+    @Override
+    public boolean isObsolete() {
+        return sink.owner().isObsolete(sink.instanceNumber(), sink.resendInterval() != null);
+    }
+
     /** A workflow or a consumer repeats the work from its stored state, so it has lost nothing. */
     @Override
     public void discard() {
@@ -35,7 +40,7 @@ public record Piped(
         EntityMailbox mailbox = instance.mailbox();
         sink.owner().onResultDequeued(sink);
         Duration resendInterval = sink.resendInterval();
-        if (sink.owner().isObsolete(sink.instanceNumber(), resendInterval != null)) {
+        if (isObsolete()) {
             discard();
         } else if (resendInterval != null && !hasAwaitedResend && sink.isInstanceStopped()) {
             // Its parked request may be about to start the work again.
