@@ -2,6 +2,7 @@ package dev.muster.sharding;
 
 import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -35,12 +37,17 @@ class PipesAfterFailureTest {
     public static final class Batch extends Entity<Batch> {
         record Begin() implements Request<Batch, Void> {}
 
+        record Fail() implements Request<Batch, Void> {}
+
         record Done(int number) implements Request<Batch, Void> {}
 
         Batch(List<CompletableFuture<Integer>> calls, Queue<Integer> results) {
             on(Begin.class, begin -> {
                 calls.forEach(call -> pipe(call, Done::new));
                 return done();
+            });
+            on(Fail.class, fail -> {
+                throw new IllegalStateException("planted");
             });
             on(Done.class, call -> {
                 results.add(call.number());
@@ -70,19 +77,50 @@ class PipesAfterFailureTest {
     }
 
     @Test
-    void results_wait_for_the_backoff_in_order() {
-        Sharding sharding = start(new EntityType<>(Batch.class, () -> new Batch(calls, results), TestNode.PATIENT));
-        sharding.entity(Batch.class, "a").await(new Batch.Begin());
-        patiently().until(() -> calls.get(39).getNumberOfDependents() > 0);
+    void pipes_that_fail_together_count_as_one_failure() {
+        EntityRef<Batch> batch = startBatch(Duration.ofHours(1));
 
-        // If each of these failures caused its own backoff, the results would have to wait for minutes.
         calls.subList(0, 30).forEach(call -> call.completeExceptionally(new IOException("timeout")));
+        batch.tell(new Batch.Done(-1));
         IntStream.range(30, 40).forEach(number -> calls.get(number).complete(number));
 
-        patiently().until(() -> results.size() == 10);
-        assertThat(results)
-                .containsExactlyElementsOf(IntStream.range(30, 40).boxed().toList());
-        assertThat(sharding.counters().deliveries().undelivered()).isZero();
+        patiently().until(() -> results.size() == 11);
+        assertThat(results).containsExactly(-1, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39);
+    }
+
+    @Test
+    void results_wait_for_a_backoff_in_order() {
+        completeDuringBackoff(startBatch(Duration.ofSeconds(1)));
+
+        patiently().until(() -> results.size() == 3);
+        assertThat(results).containsExactly(0, 1, 2);
+    }
+
+    @Test
+    void a_stop_ends_the_backoff_for_the_results_that_wait() {
+        completeDuringBackoff(startBatch(Duration.ofHours(1)));
+
+        CoordinatedShutdown.get(kit.system())
+                .runAll(CoordinatedShutdown.unknownReason())
+                .toCompletableFuture()
+                .join();
+
+        assertThat(results).containsExactly(0, 1, 2);
+    }
+
+    private void completeDuringBackoff(EntityRef<Batch> batch) {
+        assertThatThrownBy(() -> batch.await(new Batch.Fail())).isInstanceOf(EntityFailed.class);
+        assertThatThrownBy(() -> batch.await(new Batch.Fail())).isInstanceOf(EntityFailed.class);
+        IntStream.range(0, 3).forEach(number -> calls.get(number).complete(number));
+    }
+
+    private EntityRef<Batch> startBatch(Duration backoff) {
+        EntitySettings settings = TestNode.PATIENT.withRestartBackoff(backoff, backoff);
+        EntityRef<Batch> batch = start(new EntityType<>(Batch.class, () -> new Batch(calls, results), settings))
+                .entity(Batch.class, "a");
+        batch.await(new Batch.Begin());
+        patiently().until(() -> calls.get(39).getNumberOfDependents() > 0);
+        return batch;
     }
 
     @Test

@@ -88,6 +88,11 @@ final class LifecycleOutputs implements Conditions {
     }
 
     @Override
+    public boolean hasEarlierResults() {
+        return false;
+    }
+
+    @Override
     public boolean hasQueuedRequests() {
         return isStashed;
     }

@@ -136,7 +136,8 @@ public final class Activation extends EntityMailbox {
     private boolean continuesDuringHandOff() {
         if ((handBackQueued() != null || isPassivationRequested)
                 && !conditions.hasQueuedRequests()
-                && !conditions.hasQueuedWork()) {
+                && !conditions.hasQueuedWork()
+                && !conditions.hasEarlierResults()) {
             perform(lifecycle().onQueueDrained());
         }
         return lifecycle().canUnstash();
@@ -302,7 +303,7 @@ public final class Activation extends EntityMailbox {
             case REFUSE_QUEUED_AS_START_FAILED -> refuseQueued(Refusal.START_FAILED, causeOf(subject));
             case REFUSE_QUEUED_AS_STOPPED -> refuseQueued(Refusal.STOPPED, null);
             case REFUSE_QUEUED_DURING_BACKOFF -> forEachQueued(this::dispatch);
-            case CLEAR_QUEUE -> removeQueue();
+            case CLEAR_QUEUE -> forEachQueued(Activation::discardIfPipeResult);
 
             case OCCUPY_CAPACITY -> occupyCapacity();
             case ADD_TO_REMEMBERED -> shard().tellOwner(new RememberedEntitiesActor.Add(this));
@@ -500,7 +501,7 @@ public final class Activation extends EntityMailbox {
             LOG.warn("{}", failure.getMessage(), failure.getCause());
             return failure;
         });
-        perform(lifecycle().onHandlerFailed(failure.isStoredWork()), failure.getCause());
+        perform(lifecycle().onHandlerFailed(failure.skipsBackoff()), failure.getCause());
     }
 
     /** Refuses the queued requests of an entity that has stopped, except for those that move or wait. */
@@ -587,6 +588,7 @@ public final class Activation extends EntityMailbox {
             if (input.kind() == Input.Request.SETTLEMENT_QUERY) { // Any other request would have started the entity.
                 input.handle(probed);
             }
+            discardIfPipeResult(input);
         });
         if (wasWoken && hasLease()) {
             probed.wakeup().update();

@@ -35,7 +35,7 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     public boolean canRestart() {
         InputQueue queue = mailbox.queueIfPresent();
         return isShardStopping()
-                || (queue != null && queue.stash().hasBackedOffInputs())
+                || (queue != null && queue.stash().hasBackedOffTells())
                 || mailbox.entities()
                         .restartTracker()
                         .failureStreak(mailbox.entityId())
@@ -58,6 +58,15 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     public boolean hasQueuedCommands() {
         InputQueue queue = mailbox.queueIfPresent();
         return queue != null && queue.anyMatch(input -> Lifecycle.revives(input.exactKind(mailbox.entities())));
+    }
+
+    @Override
+    public boolean hasEarlierResults() {
+        InputQueue queue = mailbox.queueIfPresent();
+        return queue != null
+                && queue.stash()
+                        .anyMatch(
+                                input -> input.message() instanceof FeatureInput feature && feature.isEarlierResult());
     }
 
     @Override

@@ -376,8 +376,8 @@ final class Commit {
         return members.isEmpty() && tail == null;
     }
 
-    boolean isStoredWork() {
-        return members.stream().allMatch(member -> member.turn().isStoredWork());
+    boolean skipsBackoff() {
+        return members.stream().allMatch(member -> member.turn().skipsBackoff());
     }
 
     /** Returns false if the tail may have changed a mutable state, which then differs from what was stored. */

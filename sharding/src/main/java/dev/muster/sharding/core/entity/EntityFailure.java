@@ -6,16 +6,16 @@ import dev.muster.sharding.RequestContext;
 public final class EntityFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    private final boolean isStoredWork;
+    private final boolean skipsBackoff;
     private final transient RequestContext context;
 
-    EntityFailure(EntityMailbox entity, Throwable cause, boolean isStoredWork) {
-        this(entity, cause, isStoredWork, RequestContext.empty());
+    EntityFailure(EntityMailbox entity, Throwable cause, boolean skipsBackoff) {
+        this(entity, cause, skipsBackoff, RequestContext.empty());
     }
 
-    EntityFailure(EntityMailbox entity, Throwable cause, boolean isStoredWork, RequestContext context) {
+    EntityFailure(EntityMailbox entity, Throwable cause, boolean skipsBackoff, RequestContext context) {
         super(entity.label() + " failed and restarts from its stored state", cause);
-        this.isStoredWork = isStoredWork;
+        this.skipsBackoff = skipsBackoff;
         this.context = context;
     }
 
@@ -24,8 +24,8 @@ public final class EntityFailure extends RuntimeException {
         return context;
     }
 
-    /** See {@link Turn#isStoredWork}. */
-    boolean isStoredWork() {
-        return isStoredWork;
+    /** See {@link Turn#skipsBackoff}. */
+    boolean skipsBackoff() {
+        return skipsBackoff;
     }
 }

@@ -16,6 +16,11 @@ public interface FeatureInput {
         return Input.OwnWork.CONTINUATION;
     }
 
+    /** Returns whether this is the result of a pipe whose instance has stopped. */
+    default boolean isEarlierResult() {
+        return false;
+    }
+
     /** Returns whether {@link #handle} will run no handler, so that it says nothing about the entity's health. */
     default boolean isObsolete() {
         return false;

@@ -45,25 +45,12 @@ final class InternalInput extends Mailbox.MessageNode {
     public void refuse(EntityMailbox mailbox, Refusal refusal, @Nullable Throwable cause) {
         if (message instanceof FeatureInput command) {
             if (command.kind() == Input.OwnWork.PIPE_RESULT) {
-                keepOrDiscard(command, mailbox, refusal);
+                command.discard();
             } else if (refusal == Refusal.BACKING_OFF) {
                 command.refuse("the entity is in restart backoff after repeated failures; try again");
             } else if (refusal == Refusal.AWAITING_LEASE) {
                 command.refuse("its node has no lease; try again");
             }
-        }
-    }
-
-    private void keepOrDiscard(FeatureInput pipeResult, EntityMailbox mailbox, Refusal refusal) {
-        if (refusal == Refusal.BACKING_OFF
-                && mailbox.entities()
-                        .restartTracker()
-                        .failureStreak(mailbox.entityId())
-                        .keepsTells()) {
-            mailbox.stashOrRefuse(this);
-            mailbox.getOrCreateQueue().stash().markBackedOff();
-        } else {
-            pipeResult.discard();
         }
     }
 }

@@ -22,9 +22,7 @@ final class Stash {
     private int pollCount;
     private int askCount;
 
-    private int pipeResultCount;
-
-    /** How many of the oldest requests and pipe results have waited for a restart backoff. */
+    /** How many of the oldest requests have waited for a restart backoff. */
     private int backedOffCount;
 
     private long bytes;
@@ -74,10 +72,6 @@ final class Stash {
     private void count(EntityInput input, int sign) {
         int inputBytes = input.estimatedBytes();
         if (inputBytes == 0) {
-            if (input.kind() == Input.OwnWork.PIPE_RESULT) {
-                pipeResultCount += sign;
-                countBackedOff(sign);
-            }
             return;
         }
         requestCount += sign;
@@ -86,12 +80,8 @@ final class Stash {
         } else if (input.isAwaited()) {
             askCount += sign;
         }
-        countBackedOff(sign);
-        bytes += (long) sign * inputBytes;
-    }
-
-    private void countBackedOff(int sign) {
         backedOffCount = Math.max(0, backedOffCount + Math.min(0, sign));
+        bytes += (long) sign * inputBytes;
     }
 
     /** Returns the estimated size of the stashed requests. */
@@ -120,12 +110,12 @@ final class Stash {
         return requestCount - askCount - pollCount;
     }
 
-    /** Notes that the stashed requests and pipe results are waiting for a restart backoff. */
+    /** Notes that the stashed requests are waiting for a restart backoff. */
     void markBackedOff() {
-        backedOffCount = requestCount + pipeResultCount;
+        backedOffCount = requestCount;
     }
 
-    boolean hasBackedOffInputs() {
+    boolean hasBackedOffTells() {
         return backedOffCount > 0;
     }
 }

@@ -134,9 +134,14 @@ public class Turn {
         observation = ActiveObservation.NONE;
     }
 
-    /** Returns whether the input has a backoff of its own, so that its failure need not delay the entity's restart. */
+    /** Returns whether the input is an outbox message, a reply to one or a reminder, which have their own backoff. */
     protected boolean isStoredWork() {
         return false;
+    }
+
+    /** Returns whether a failure of this turn restarts the entity at once, and does not extend its failure streak. */
+    protected boolean skipsBackoff() {
+        return isStoredWork();
     }
 
     /** Is called when the turn's write or erasure has committed, before its outputs are performed. */

@@ -153,7 +153,7 @@ final class TurnRunner {
         if (failure != null) { // Only the last failure is logged by the restart.
             LOG.warn("{} failed", mailbox.label(), failure.getCause());
         }
-        failure = new EntityFailure(mailbox, cause, turn.isStoredWork(), turn.context());
+        failure = new EntityFailure(mailbox, cause, turn.skipsBackoff(), turn.context());
         mailbox.entities().counters().failures.increment();
         boolean wasOpen = end(turn, Result.FAILED, cause);
         instance.behavior().environment().onEntityFailed(cause, wasOpen ? turn.replyTo() : ReplyTo.IGNORE);
@@ -309,11 +309,11 @@ final class TurnRunner {
             boolean mayBeStored, Commit.Failure kind, Throwable cause, Consumer<Turn> fail) {
         Commit abandoned = commit;
         commit = null;
-        boolean isStoredWork = abandoned != null && abandoned.isStoredWork();
+        boolean skipsBackoff = abandoned != null && abandoned.skipsBackoff();
         if (abandoned != null) {
             abandoned.abandon(mayBeStored, kind).forEach(fail);
         }
-        return new EntityFailure(mailbox, cause, isStoredWork);
+        return new EntityFailure(mailbox, cause, skipsBackoff);
     }
 
     /** Makes a dormant instance hold its timers, and any turn that has to revive it, until {@link #releaseOutputs}. */

@@ -30,6 +30,9 @@ public interface Conditions {
     /** Returns whether such an input {@linkplain Lifecycle#revives activates even an erased entity}. */
     boolean hasQueuedCommands();
 
+    /** Returns whether the result of an earlier instance's pipe is waiting in the stash. */
+    boolean hasEarlierResults();
+
     /** Returns whether a request is blocked until stored messages have been delivered. */
     boolean hasBacklog();
 }

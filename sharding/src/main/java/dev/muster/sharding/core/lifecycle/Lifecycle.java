@@ -244,23 +244,23 @@ public final class Lifecycle {
             // The timer of an earlier backoff may fire first. The mailbox would then close, and drop the later timer.
             Input command = input == Control.END_BACKOFF ? Objects.requireNonNull(afterBackoff) : input;
             moveTo(Phase.INACTIVE);
-            return conditions.hasQueuedRequests()
+            return conditions.hasQueuedRequests() || conditions.hasEarlierResults()
                     ? startForTells(command, conditions)
                     : receiveWhileInactive(command, conditions);
         }
         if (input instanceof Request || input == Poll.POLL) {
             return List.of(Output.REFUSE_DURING_BACKOFF);
         }
-        if (input == OwnWork.PIPE_RESULT) { // It can wait like a tell, but starts no entity.
-            return List.of(
-                    afterBackoff == Control.ACTIVATE ? Output.REFUSE_DURING_BACKOFF : Output.COUNT_AS_UNDELIVERED);
+        if (input == OwnWork.PIPE_RESULT) {
+            return afterBackoff == Control.ACTIVATE ? STASH : List.of(Output.COUNT_AS_UNDELIVERED);
         }
         return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
     }
 
-    /** Starts the entity for the tells that have waited for its backoff, also if its shard is about to move. */
+    /** Starts the entity for the tells and results that have waited for its backoff, also if its shard is about to move. */
     private List<Output> startForTells(Input command, Conditions conditions) {
-        purpose = revives(command) || conditions.hasQueuedCommands() ? Purpose.SERVE : Purpose.PROBE;
+        boolean hasWork = revives(command) || conditions.hasQueuedCommands() || conditions.hasEarlierResults();
+        purpose = hasWork ? Purpose.SERVE : Purpose.PROBE;
         isErasureUnconfirmed |= command == Control.RESUME_ERASURE;
         isRegisteringForRequests = command != Control.ACTIVATE;
         pendingPassivation = conditions.isShardStopping() ? Control.PASSIVATE : null;
@@ -579,11 +579,11 @@ public final class Lifecycle {
     /**
      * Restarts the entity from its stored state after user code has failed or a write was rejected.
      *
-     * @param wasStoredWork whether the input was an outbox message, a reply to one or a reminder. These have their own
-     *     backoff, so their failure does not keep the entity from serving everything else
+     * @param skipsBackoff whether the input has its own backoff, as outbox messages and reminders do, or is the result
+     *     of an instance that has already failed. Its failure does not keep the entity from serving everything else
      */
-    public List<Output> onHandlerFailed(boolean wasStoredWork) {
-        return wasStoredWork
+    public List<Output> onHandlerFailed(boolean skipsBackoff) {
+        return skipsBackoff
                 ? concat(List.of(Output.RETRY_WAKEUP_LATER), restart())
                 : List.of(Output.RECORD_FAILURE, Output.RETRY_WAKEUP_LATER, Output.CHECK_BACKOFF);
     }

@@ -23,6 +23,11 @@ public record Piped(
     }
 
     @Override
+    public boolean isEarlierResult() {
+        return sink.isInstanceStopped();
+    }
+
+    @Override
     public boolean isObsolete() {
         return sink.owner().isObsolete(sink.instanceNumber(), sink.resendInterval() != null);
     }
@@ -53,6 +58,12 @@ public record Piped(
                 instance.behavior().markPipePendingAgain();
             }
             Turn turn = new Turn(instance, this) {
+                /** The pipes of one instance often fail together, which counts as one failure. */
+                @Override
+                protected boolean skipsBackoff() {
+                    return isEarlierResult();
+                }
+
                 @Override
                 protected void retryLater(RuntimeException reason) {
                     instance.behavior().markPipePendingAgain();

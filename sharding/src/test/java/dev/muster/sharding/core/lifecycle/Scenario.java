@@ -126,6 +126,11 @@ final class Scenario implements Conditions {
     }
 
     @Override
+    public boolean hasEarlierResults() {
+        return stash.contains(Input.OwnWork.PIPE_RESULT);
+    }
+
+    @Override
     public boolean hasQueuedRequests() {
         return stash.stream().anyMatch(input -> input instanceof Input.Request || input == Input.Poll.POLL);
     }
