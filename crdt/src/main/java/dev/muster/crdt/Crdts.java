@@ -491,6 +491,7 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
      * @hidden because the Javadoc tool of Java 17 crashes on the parameter's type
      */
     @Internal
+    @SuppressWarnings("InvalidBlockTag") // Javadoc allows this tag on a method.
     public static ReplicatedData handlesOf(SimulatedReplica replica) {
         return new SimulatedData(replica);
     }
