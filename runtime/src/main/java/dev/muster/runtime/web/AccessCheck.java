@@ -49,7 +49,8 @@ record AccessCheck(Callable<CompletionStage<Boolean>> verdict, Executor executor
         /** The random part spreads the checks of clients that have connected together. */
         void scheduleNext() {
             Duration delay = interval.minusNanos(ThreadLocalRandom.current().nextLong(interval.toNanos() / 4));
-            nextCheck = Platform.Real.INSTANCE.schedule(delay, this::startCheck);
+            // A steady flow of checks would keep all threads of the timer's own pool alive.
+            nextCheck = Platform.Real.INSTANCE.schedule(delay, check.executor(), this::startCheck);
             if (isCanceled) {
                 nextCheck.cancel();
             }

@@ -7,6 +7,7 @@ import dev.muster.membership.threads.ScheduledTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
@@ -74,8 +75,8 @@ public interface Platform {
         }
 
         /** Runs a task after a delay. While it waits, this needs less memory than a future with a timeout. */
-        public ScheduledTask schedule(Duration delay, Runnable task) {
-            return threads.schedule(delay, Runnable::run, task);
+        public ScheduledTask schedule(Duration delay, Executor executor, Runnable task) {
+            return threads.schedule(delay, executor, task);
         }
 
         @Override
