@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("extended")
 @Tag("real-time")
@@ -68,6 +71,57 @@ class PipesAfterFailureTest {
         protected void onActivate() {
             pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
             pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
+        }
+    }
+
+    enum Preload {
+        BY_TELL,
+        BY_TELL_THAT_WRITES,
+        AFTER_ANOTHER_TELL,
+        AFTER_ANOTHER_PIPE,
+        AFTER_THE_PIPE_OF_A_TELL
+    }
+
+    /** Has a success on each start, and then calls a service that is down. */
+    public static final class Preloader extends DurableEntity<Preloader, Integer> {
+        record Ping() implements Request<Preloader, Void> {}
+
+        record Prepare() implements Request<Preloader, Void> {}
+
+        record Load() implements Request<Preloader, Void> {}
+
+        private final Preload preload;
+        private final AtomicInteger starts;
+
+        Preloader(Preload preload, AtomicInteger starts) {
+            super(0);
+            this.preload = preload;
+            this.starts = starts;
+            on(Ping.class, ping -> done());
+            on(Prepare.class, prepare -> {
+                pipe(CompletableFuture.completedFuture(1), value -> new Load());
+                return done();
+            });
+            on(Load.class, load -> {
+                pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
+                return preload == Preload.BY_TELL_THAT_WRITES
+                        ? save(state() + 1).thenDone()
+                        : done();
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            starts.incrementAndGet();
+            switch (preload) {
+                case BY_TELL, BY_TELL_THAT_WRITES -> self().tell(new Load());
+                case AFTER_ANOTHER_TELL -> {
+                    self().tell(new Ping());
+                    self().tell(new Load());
+                }
+                case AFTER_ANOTHER_PIPE -> pipe(CompletableFuture.completedFuture(1), value -> new Load());
+                case AFTER_THE_PIPE_OF_A_TELL -> self().tell(new Prepare());
+            }
         }
     }
 
@@ -135,6 +189,22 @@ class PipesAfterFailureTest {
                 .untilAsserted(() -> assertThat(catchThrowable(() -> loader.await(new Loader.Ping())))
                         .isInstanceOf(EntityFailed.class)
                         .hasMessageContaining("times in a row"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void the_work_of_a_start_does_not_keep_an_entity_from_backing_off(Preload preload) {
+        Duration backoff = Duration.ofHours(1);
+        AtomicInteger starts = new AtomicInteger();
+        EntitySettings settings = TestNode.PATIENT.withRestartBackoff(backoff, backoff);
+        Sharding sharding = start(new EntityType<>(Preloader.class, () -> new Preloader(preload, starts), settings));
+
+        sharding.entity(Preloader.class, "a").tell(new Preloader.Ping());
+
+        patiently().until(() -> sharding.counters().failures() >= 2);
+        assertThatThrownBy(() -> sharding.entity(Preloader.class, "a").await(new Preloader.Ping()))
+                .hasMessageContaining("2 times in a row");
+        assertThat(starts).hasValue(2);
     }
 
     private Sharding start(EntityType<?> type) {

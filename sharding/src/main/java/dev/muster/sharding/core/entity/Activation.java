@@ -57,9 +57,6 @@ public final class Activation extends EntityMailbox {
 
     private static final Duration MAX_BACKOFF_WHILE_STOPPING = Duration.ofSeconds(1);
 
-    /** The subject of an input that has ended without showing that the entity works. */
-    private static final Object KEEPS_STREAK = new Object();
-
     private static final Duration DORMANCY_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     private final Host host;
@@ -73,6 +70,9 @@ public final class Activation extends EntityMailbox {
 
     /** Whether the restart tracker has a record of this entity. It saves a lookup after each input. */
     private boolean isOnFailureStreak;
+
+    /** Whether an input since the last failure {@linkplain EntityInput#showsHealth shows health} if it succeeds. */
+    private boolean canEndFailureStreak;
 
     /** Whether the rejection that is being handled comes from the wake-up schedule, and not from the data. */
     private boolean isScheduleFailure;
@@ -294,7 +294,7 @@ public final class Activation extends EntityMailbox {
         switch (output) {
             case HANDLE -> handleInOrder(inputOf(subject));
             case SERVE_READ -> serveRead(inputOf(subject));
-            case FINISH_INPUT -> finishInput(subject == KEEPS_STREAK);
+            case FINISH_INPUT -> finishInput();
             case STASH -> stashOrRefuse(inputOf(subject));
             case REFUSE_AS_STOPPED -> inputOf(subject).refuse(this, Refusal.STOPPED, null);
             case REFUSE_DURING_BACKOFF -> inputOf(subject).refuse(this, Refusal.BACKING_OFF, null);
@@ -339,7 +339,7 @@ public final class Activation extends EntityMailbox {
                                         : isStoreFailure(subject instanceof Throwable cause ? cause : null));
             case COMPLETE_WRITE -> {
                 onWriteCommitted();
-                turns().onCommitted(this::endFailureStreak);
+                turns().onCommitted(this::onInputSucceeded);
             }
             case FAIL_REJECTED_WRITE ->
                 throw turns().onWriteFailed(
@@ -387,6 +387,7 @@ public final class Activation extends EntityMailbox {
                 boolean isCausedByStore = isStoreFailure(subject instanceof Throwable cause ? cause : null);
                 entities().restartTracker().recordFailure(entityId(), platform().nanoTime(), isCausedByStore);
                 isOnFailureStreak = true;
+                canEndFailureStreak = false;
             }
             case CHECK_BACKOFF -> perform(lifecycle().restartOrBackOff(conditions));
             case SCHEDULE_RESTART -> tellAfterBackoff(Control.ACTIVATE);
@@ -437,22 +438,22 @@ public final class Activation extends EntityMailbox {
         if (isDormant() && input.needsOnActivate() && !tryPrepareFor(input)) {
             return;
         }
-        // An entity that is watched, or that starts several failing pipes, would otherwise never back off.
-        boolean keepsStreak = isOnFailureStreak
-                && (input.kind() instanceof Input.Poll
-                        || (input.message() instanceof FeatureInput feature && feature.isObsolete()));
+        canEndFailureStreak |= isOnFailureStreak && input.showsHealth();
         input.handle(requireInstance());
         if (turns().isAwaitingRevival()) {
             perform(lifecycle().revive(conditions));
             return;
         }
-        perform(lifecycle().onInputHandled(), keepsStreak ? KEEPS_STREAK : null);
+        perform(lifecycle().onInputHandled());
     }
 
     private void serveRead(EntityInput input) {
         switch (input.offerToDormant(requireInstance())) {
             case HANDLE -> handleInOrder(input);
-            case ANSWERED -> finishInput(false);
+            case ANSWERED -> {
+                endFailureStreak();
+                finishInput();
+            }
             case REVIVE -> perform(lifecycle().revive(conditions));
         }
     }
@@ -484,15 +485,13 @@ public final class Activation extends EntityMailbox {
         }
     }
 
-    private void finishInput(boolean keepsStreak) {
+    private void finishInput() {
         if (turns().isCollecting()) {
             return;
         }
         onInputEnded();
         releaseActivationCharge();
-        if (!keepsStreak) {
-            endFailureStreak();
-        }
+        onInputSucceeded();
         requireInstance().writeIfNeeded();
     }
 
@@ -673,6 +672,12 @@ public final class Activation extends EntityMailbox {
 
     private boolean lastFailedOnStore() {
         return entities().restartTracker().failureStreak(entityId()).isCausedByStore();
+    }
+
+    private void onInputSucceeded() {
+        if (canEndFailureStreak) {
+            endFailureStreak();
+        }
     }
 
     private void endFailureStreak() {

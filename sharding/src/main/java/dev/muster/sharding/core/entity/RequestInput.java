@@ -56,6 +56,11 @@ final class RequestInput extends Mailbox.MessageNode {
         return !delivery.replyTo().isOneWay();
     }
 
+    @Override
+    public boolean showsHealth() {
+        return super.showsHealth() && !(delivery.replyTo() instanceof ActivationTell);
+    }
+
     /** Answers a copy of a request that has an outcome, or lets a request follow those that are held or handed back. */
     @Override
     public boolean tryEndOnArrival(EntityMailbox mailbox) {

@@ -28,7 +28,11 @@ public record Piped(
     }
 
     @Override
-    public boolean isObsolete() {
+    public boolean showsHealth() {
+        return !sink.isPartOfStart() && !isObsolete();
+    }
+
+    private boolean isObsolete() {
         return sink.owner().isObsolete(sink.instanceNumber(), sink.resendInterval() != null);
     }
 
