@@ -3,6 +3,7 @@ package dev.muster.benchmarks.report;
 import dev.muster.benchmarks.measure.BenchRun;
 import dev.muster.benchmarks.measure.Figure;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -32,10 +33,12 @@ record ReportSection(String caseName, List<BenchRun> runs, List<Figure> figures)
         return new ReportSection(caseName, contributingRuns, List.copyOf(newest.values()));
     }
 
-    /** Returns all subjects that appear in any figure. */
+    /** Returns all subjects, in the order of the fullest figure, whose ratios refer to the first of them. */
     List<String> subjects() {
         Set<String> subjects = new LinkedHashSet<>();
-        figures().forEach(figure -> subjects.addAll(figure.rounds().keySet()));
+        figures().stream()
+                .sorted(Comparator.comparingInt(figure -> -figure.rounds().size()))
+                .forEach(figure -> subjects.addAll(figure.rounds().keySet()));
         return List.copyOf(subjects);
     }
 

@@ -94,6 +94,15 @@ class ReportWriterTest {
     }
 
     @Test
+    void puts_the_base_of_the_ratios_first_although_an_earlier_row_lacks_it() throws IOException {
+        run("local", 1, new Figure("alone", "ms", Map.of("pekko", List.of(1.0))), figure("tell", 600, 200));
+
+        ReportWriter.write(results, page);
+
+        assertThat(Files.readString(page)).contains("| | | muster | pekko |", "| 600 | 200 (3.00) |");
+    }
+
+    @Test
     void omits_runs_that_compare_with_another_checkout() throws IOException {
         run("local", 1, figure("tell", 600, 200));
         run("local --before ../old", 2, figure("tell", 777, 700));
