@@ -65,6 +65,7 @@ public final class EntityBehavior {
     private boolean hasBeenWatched;
     private String storedTypeName = "";
     private boolean isActivating;
+    private boolean areActivationTellsWithdrawn;
     private boolean isWaitingForbidden;
     private @Nullable Instant frozenNow;
     private int pendingPipes;
@@ -324,6 +325,15 @@ public final class EntityBehavior {
     /** Returns whether this is the given entity, and its {@code onActivate} is running. */
     public boolean isActivating(Class<?> type, String entityId) {
         return isActivating && entityId.equals(id) && type.getSimpleName().equals(handlers.typeName());
+    }
+
+    /** Makes later instances ignore the tells that this one's {@code onActivate} has sent to the entity itself. */
+    public void withdrawActivationTells() {
+        areActivationTellsWithdrawn = true;
+    }
+
+    public boolean areActivationTellsWithdrawn() {
+        return areActivationTellsWithdrawn;
     }
 
     /**

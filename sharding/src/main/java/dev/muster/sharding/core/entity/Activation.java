@@ -71,7 +71,7 @@ public final class Activation extends EntityMailbox {
     /** Whether the restart tracker has a record of this entity. It saves a lookup after each input. */
     private boolean isOnFailureStreak;
 
-    /** Whether an input since the last failure {@linkplain EntityInput#showsHealth shows health} if it succeeds. */
+    /** Whether an input of the current instance {@linkplain EntityInput#showsHealth shows health} if it succeeds. */
     private boolean canEndFailureStreak;
 
     /** Whether the rejection that is being handled comes from the wake-up schedule, and not from the data. */
@@ -339,7 +339,7 @@ public final class Activation extends EntityMailbox {
                                         : isStoreFailure(subject instanceof Throwable cause ? cause : null));
             case COMPLETE_WRITE -> {
                 onWriteCommitted();
-                turns().onCommitted(this::onInputSucceeded);
+                turns().onCommitted(this::onTurnCommitted);
             }
             case FAIL_REJECTED_WRITE ->
                 throw turns().onWriteFailed(
@@ -387,7 +387,6 @@ public final class Activation extends EntityMailbox {
                 boolean isCausedByStore = isStoreFailure(subject instanceof Throwable cause ? cause : null);
                 entities().restartTracker().recordFailure(entityId(), platform().nanoTime(), isCausedByStore);
                 isOnFailureStreak = true;
-                canEndFailureStreak = false;
             }
             case CHECK_BACKOFF -> perform(lifecycle().restartOrBackOff(conditions));
             case SCHEDULE_RESTART -> tellAfterBackoff(Control.ACTIVATE);
@@ -500,6 +499,9 @@ public final class Activation extends EntityMailbox {
             LOG.warn("{}", failure.getMessage(), failure.getCause());
             return failure;
         });
+        if (isOnFailureStreak && instance != null) {
+            instance.behavior().withdrawActivationTells();
+        }
         perform(lifecycle().onHandlerFailed(failure.skipsBackoff()), failure.getCause());
     }
 
@@ -654,7 +656,7 @@ public final class Activation extends EntityMailbox {
 
     private void completeErasure() {
         try {
-            turns().onCommitted(() -> {});
+            turns().onCommitted(turn -> {});
         } catch (EntityFailure failure) { // The caller has already received the failure.
             LOG.warn("[{}] was erased, but its thenReply or thenRun function failed", label(), failure.getCause());
         }
@@ -672,6 +674,12 @@ public final class Activation extends EntityMailbox {
 
     private boolean lastFailedOnStore() {
         return entities().restartTracker().failureStreak(entityId()).isCausedByStore();
+    }
+
+    /** A reminder runs without an input. */
+    private void onTurnCommitted(Turn turn) {
+        canEndFailureStreak |= turn.isStoredWork();
+        onInputSucceeded();
     }
 
     private void onInputSucceeded() {
@@ -705,6 +713,7 @@ public final class Activation extends EntityMailbox {
             instance.close();
         }
         instance = null;
+        canEndFailureStreak = false;
         closeStorage();
     }
 

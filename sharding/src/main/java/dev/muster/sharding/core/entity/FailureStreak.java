@@ -15,15 +15,16 @@ import dev.muster.sharding.RestartBackoff;
  * @param count the number of consecutive failures
  * @param restartAtNanos the earliest restart time; meaningless if {@code count} is 0
  * @param isCausedByStore whether the last failure was attributed to the store
+ * @param earlyCount how many of the failures came before the restart time, because a backoff was skipped
  */
-public record FailureStreak(int count, long restartAtNanos, boolean isCausedByStore) {
+public record FailureStreak(int count, long restartAtNanos, boolean isCausedByStore, int earlyCount) {
     /** The streak of an entity that has not failed. */
     public static final FailureStreak NONE = new FailureStreak(0, 0);
 
     private static final int MAX_FAILURES_TO_KEEP_TELLS = 1000;
 
     public FailureStreak(int count, long restartAtNanos) {
-        this(count, restartAtNanos, false);
+        this(count, restartAtNanos, false, 0);
     }
 
     /**
@@ -34,16 +35,20 @@ public record FailureStreak(int count, long restartAtNanos, boolean isCausedBySt
         if (isExpired(backoff, nowNanos)) {
             return new FailureStreak(1, nowNanos);
         }
-        return new FailureStreak(count + 1, nowNanos + nextBackoffNanos(backoff));
+        return new FailureStreak(
+                count + 1,
+                nowNanos + nextBackoffNanos(backoff),
+                false,
+                canRestart(nowNanos) ? earlyCount : earlyCount + 1);
     }
 
     /** Like {@link #withFailure}, with the limited backoff for a failure of the store. */
     FailureStreak withStoreFailure(RestartBackoff backoff, long nowNanos) {
         if (isExpired(backoff, nowNanos)) {
-            return new FailureStreak(1, nowNanos, true);
+            return new FailureStreak(1, nowNanos, true, 0);
         }
         Backoff limited = Backoff.between(backoff.least(), backoff.most()).forStore();
-        return new FailureStreak(limited.countFailure(count), nowNanos + limited.delayNanos(count), true);
+        return new FailureStreak(limited.countFailure(count), nowNanos + limited.delayNanos(count), true, 0);
     }
 
     public boolean canRestart(long nowNanos) {
@@ -55,7 +60,7 @@ public record FailureStreak(int count, long restartAtNanos, boolean isCausedBySt
      * and a restart can cause more tells, so an entity that never succeeds has to stop collecting them.
      */
     boolean keepsTells() {
-        return count < MAX_FAILURES_TO_KEEP_TELLS;
+        return earlyCount < MAX_FAILURES_TO_KEEP_TELLS;
     }
 
     /** Returns whether the last restart was so long ago that the next failure starts a new streak. */

@@ -137,6 +137,10 @@ final class RequestInput extends Mailbox.MessageNode {
 
     @Override
     public void handle(EntityInstance instance) {
+        if (delivery.replyTo() instanceof ActivationTell tell
+                && tell.isWithdrawn().getAsBoolean()) {
+            return;
+        }
         instance.mailbox().shard().admission().handle(delivery, instance);
     }
 

@@ -248,12 +248,12 @@ final class TurnRunner {
      *
      * @param onSucceeded runs after each turn that has succeeded
      */
-    void onCommitted(Runnable onSucceeded) {
+    void onCommitted(Consumer<Turn> onSucceeded) {
         Commit committed = Objects.requireNonNull(commit);
         committed.complete(turn -> {
             performOutputs(turn);
             if (failure == null) {
-                onSucceeded.run();
+                onSucceeded.accept(turn);
             }
         });
         if (committed.isErasure()) {

@@ -194,7 +194,9 @@ final class SimulatedNetwork {
         }
         OneWayReplyTo retrier = (tell, reason) -> returnTell(message, target, reason);
         ReplyTo replyTo = message.correlationId() == 0
-                ? delivery.replyTo() instanceof ActivationTell ? new ActivationTell(retrier) : retrier
+                ? delivery.replyTo() instanceof ActivationTell tell
+                        ? new ActivationTell(retrier, tell.isWithdrawn())
+                        : retrier
                 : new NetworkReplyTo(message, target);
         message.origin().node().openPolls().setOwner(delivery.replyTo(), owner);
         target.shard().deliver(delivery.withReplyTo(replyTo));

@@ -44,6 +44,20 @@ class FailureStreakTest {
     }
 
     @Test
+    void only_failures_that_skip_the_backoff_end_the_wait_of_tells() {
+        FailureStreak paced = new FailureStreak(2, START + 1);
+        FailureStreak early = paced;
+        for (int i = 0; i < 1000; i++) {
+            assertThat(early.keepsTells()).isTrue();
+            paced = paced.withFailure(BACKOFF, paced.restartAtNanos());
+            early = early.withFailure(BACKOFF, START);
+        }
+
+        assertThat(paced.keepsTells()).isTrue();
+        assertThat(early.keepsTells()).isFalse();
+    }
+
+    @Test
     void an_entity_that_never_failed_may_start() {
         assertThat(FailureStreak.NONE.canRestart(START)).isTrue();
         assertThat(FailureStreak.NONE.isExpired(BACKOFF, START)).isTrue();
