@@ -37,12 +37,10 @@ class FailureSeriesTest {
 
         public record Ping() implements Request<Prices, Void> {}
 
-        Prices(int calls, AtomicInteger loads, AtomicInteger pings) {
+        Prices(AtomicInteger loads, AtomicInteger pings) {
             on(Load.class, load -> {
                 loads.incrementAndGet();
-                for (int call = 0; call < calls; call++) {
-                    pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Load());
-                }
+                pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Load());
                 return done();
             });
             on(Ping.class, ping -> {
@@ -71,18 +69,10 @@ class FailureSeriesTest {
     }
 
     @Test
-    void the_tells_of_failed_starts_do_not_multiply() {
-        try (ClusterKit app = startPrices(2)) {
-            app.advance(Duration.ofSeconds(10));
-
-            // The backoff allows eight attempts in this time.
-            assertThat(loads).hasValueBetween(4, 16);
-        }
-    }
-
-    @Test
     void tells_still_wait_after_hours_of_failed_starts() {
-        try (ClusterKit app = startPrices(1)) {
+        try (ClusterKit app =
+                ClusterKit.of(ClusterKit.application().entity(Prices.class, () -> new Prices(loads, pings)), 1)) {
+            app.entity(Prices.class, "a").tell(new Prices.Ping());
             app.advance(Duration.ofHours(3));
             assertThat(loads).hasValueGreaterThan(1000);
             pings.set(0);
@@ -92,12 +82,5 @@ class FailureSeriesTest {
 
             assertThat(pings).hasValue(1);
         }
-    }
-
-    private ClusterKit startPrices(int calls) {
-        ClusterKit app =
-                ClusterKit.of(ClusterKit.application().entity(Prices.class, () -> new Prices(calls, loads, pings)), 1);
-        app.entity(Prices.class, "a").tell(new Prices.Ping());
-        return app;
     }
 }

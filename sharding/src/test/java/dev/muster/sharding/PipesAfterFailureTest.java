@@ -74,6 +74,30 @@ class PipesAfterFailureTest {
         }
     }
 
+    /** Does the same in the handler of a tell, and reports how often one instance has handled it. */
+    public static final class TellingLoader extends Entity<TellingLoader> {
+        record Load() implements Request<TellingLoader, Void> {}
+
+        record Ping() implements Request<TellingLoader, Void> {}
+
+        private int loads;
+
+        TellingLoader(Queue<Integer> loadCounts) {
+            on(Ping.class, ping -> done());
+            on(Load.class, load -> {
+                loadCounts.add(++loads);
+                pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
+                pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
+                return done();
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            self().tell(new Load());
+        }
+    }
+
     enum Preload {
         BY_TELL,
         BY_TELL_THAT_WRITES,
@@ -205,6 +229,18 @@ class PipesAfterFailureTest {
         assertThatThrownBy(() -> sharding.entity(Preloader.class, "a").await(new Preloader.Ping()))
                 .hasMessageContaining("2 times in a row");
         assertThat(starts).hasValue(2);
+    }
+
+    @Test
+    void the_tells_of_failed_starts_do_not_multiply() {
+        EntitySettings settings = TestNode.PATIENT.withRestartBackoff(Duration.ofMillis(5), Duration.ofHours(1));
+        start(new EntityType<>(TellingLoader.class, () -> new TellingLoader(results), settings))
+                .entity(TellingLoader.class, "a")
+                .tell(new TellingLoader.Ping());
+
+        patiently().until(() -> results.size() >= 7);
+
+        assertThat(results).containsOnly(1);
     }
 
     private Sharding start(EntityType<?> type) {
