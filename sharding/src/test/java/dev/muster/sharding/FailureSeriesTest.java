@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -33,16 +36,12 @@ class FailureSeriesTest {
 
     /** Calls a service that is down on each start. */
     public static final class Prices extends Entity<Prices> {
-        public record Load() implements Request<Prices, Void> {}
-
         public record Ping() implements Request<Prices, Void> {}
 
+        private final AtomicInteger loads;
+
         Prices(AtomicInteger loads, AtomicInteger pings) {
-            on(Load.class, load -> {
-                loads.incrementAndGet();
-                pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Load());
-                return done();
-            });
+            this.loads = loads;
             on(Ping.class, ping -> {
                 pings.incrementAndGet();
                 return done();
@@ -51,7 +50,46 @@ class FailureSeriesTest {
 
         @Override
         protected void onActivate() {
-            self().tell(new Load());
+            loads.incrementAndGet();
+            pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
+        }
+    }
+
+    /** Takes jobs from a queue when it starts. Two of them fail. */
+    public static final class Worker extends Entity<Worker> {
+        public record Run(int job) implements Request<Worker, Void> {}
+
+        private final Queue<Integer> jobs;
+
+        Worker(Queue<Integer> jobs, Queue<Integer> finished) {
+            this.jobs = jobs;
+            on(Run.class, run -> {
+                if (run.job() == 2 || run.job() == 5) {
+                    throw new IllegalStateException("planted");
+                }
+                finished.add(run.job());
+                return done();
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            while (!jobs.isEmpty()) {
+                self().tell(new Run(jobs.remove()));
+            }
+        }
+    }
+
+    @Test
+    void the_tells_of_a_start_survive_failures_that_are_not_consecutive() {
+        Queue<Integer> jobs = new ArrayDeque<>(List.of(1, 2, 3, 4, 5, 6));
+        Queue<Integer> finished = new ArrayDeque<>();
+        try (ClusterKit app =
+                ClusterKit.of(ClusterKit.application().entity(Worker.class, () -> new Worker(jobs, finished)), 1)) {
+            app.entity(Worker.class, "a").tell(new Worker.Run(0));
+            app.advance(Duration.ofSeconds(1));
+
+            assertThat(finished).containsExactly(0, 1, 3, 4, 6);
         }
     }
 

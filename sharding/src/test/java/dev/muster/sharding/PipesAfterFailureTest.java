@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -22,8 +21,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("extended")
 @Tag("real-time")
@@ -74,7 +71,7 @@ class PipesAfterFailureTest {
         }
     }
 
-    /** Does the same in the handler of a tell, and reports how often one instance has handled it. */
+    /** Calls that service in the handler of a tell, and reports how often one instance has handled it. */
     public static final class TellingLoader extends Entity<TellingLoader> {
         record Load() implements Request<TellingLoader, Void> {}
 
@@ -86,8 +83,10 @@ class PipesAfterFailureTest {
             on(Ping.class, ping -> done());
             on(Load.class, load -> {
                 loadCounts.add(++loads);
-                pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
-                pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
+                for (int call = 0; call < 3 && loadCounts.size() < 10; call++) {
+                    pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
+                    self().tell(new Ping()); // A success between two failures, as under load.
+                }
                 return done();
             });
         }
@@ -95,57 +94,6 @@ class PipesAfterFailureTest {
         @Override
         protected void onActivate() {
             self().tell(new Load());
-        }
-    }
-
-    enum Preload {
-        BY_TELL,
-        BY_TELL_THAT_WRITES,
-        AFTER_ANOTHER_TELL,
-        AFTER_ANOTHER_PIPE,
-        AFTER_THE_PIPE_OF_A_TELL
-    }
-
-    /** Has a success on each start, and then calls a service that is down. */
-    public static final class Preloader extends DurableEntity<Preloader, Integer> {
-        record Ping() implements Request<Preloader, Void> {}
-
-        record Prepare() implements Request<Preloader, Void> {}
-
-        record Load() implements Request<Preloader, Void> {}
-
-        private final Preload preload;
-        private final AtomicInteger starts;
-
-        Preloader(Preload preload, AtomicInteger starts) {
-            super(0);
-            this.preload = preload;
-            this.starts = starts;
-            on(Ping.class, ping -> done());
-            on(Prepare.class, prepare -> {
-                pipe(CompletableFuture.completedFuture(1), value -> new Load());
-                return done();
-            });
-            on(Load.class, load -> {
-                pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
-                return preload == Preload.BY_TELL_THAT_WRITES
-                        ? save(state() + 1).thenDone()
-                        : done();
-            });
-        }
-
-        @Override
-        protected void onActivate() {
-            starts.incrementAndGet();
-            switch (preload) {
-                case BY_TELL, BY_TELL_THAT_WRITES -> self().tell(new Load());
-                case AFTER_ANOTHER_TELL -> {
-                    self().tell(new Ping());
-                    self().tell(new Load());
-                }
-                case AFTER_ANOTHER_PIPE -> pipe(CompletableFuture.completedFuture(1), value -> new Load());
-                case AFTER_THE_PIPE_OF_A_TELL -> self().tell(new Prepare());
-            }
         }
     }
 
@@ -215,30 +163,15 @@ class PipesAfterFailureTest {
                         .hasMessageContaining("times in a row"));
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void the_work_of_a_start_does_not_keep_an_entity_from_backing_off(Preload preload) {
-        Duration backoff = Duration.ofHours(1);
-        AtomicInteger starts = new AtomicInteger();
-        EntitySettings settings = TestNode.PATIENT.withRestartBackoff(backoff, backoff);
-        Sharding sharding = start(new EntityType<>(Preloader.class, () -> new Preloader(preload, starts), settings));
-
-        sharding.entity(Preloader.class, "a").tell(new Preloader.Ping());
-
-        patiently().until(() -> sharding.counters().failures() >= 2);
-        assertThatThrownBy(() -> sharding.entity(Preloader.class, "a").await(new Preloader.Ping()))
-                .hasMessageContaining("2 times in a row");
-        assertThat(starts).hasValue(2);
-    }
-
     @Test
     void the_tells_of_failed_starts_do_not_multiply() {
         EntitySettings settings = TestNode.PATIENT.withRestartBackoff(Duration.ofMillis(5), Duration.ofHours(1));
-        start(new EntityType<>(TellingLoader.class, () -> new TellingLoader(results), settings))
-                .entity(TellingLoader.class, "a")
-                .tell(new TellingLoader.Ping());
+        EntityRef<TellingLoader> loader = start(
+                        new EntityType<>(TellingLoader.class, () -> new TellingLoader(results), settings))
+                .entity(TellingLoader.class, "a");
+        loader.tell(new TellingLoader.Ping());
 
-        patiently().until(() -> results.size() >= 7);
+        patiently().until(() -> results.size() >= 10);
 
         assertThat(results).containsOnly(1);
     }

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -65,7 +66,7 @@ public final class EntityBehavior {
     private boolean hasBeenWatched;
     private String storedTypeName = "";
     private boolean isActivating;
-    private boolean areActivationTellsWithdrawn;
+    private @Nullable AtomicBoolean activationTellsWithdrawn;
     private boolean isWaitingForbidden;
     private @Nullable Instant frozenNow;
     private int pendingPipes;
@@ -327,13 +328,12 @@ public final class EntityBehavior {
         return isActivating && entityId.equals(id) && type.getSimpleName().equals(handlers.typeName());
     }
 
-    /** Makes later instances ignore the tells that this one's {@code onActivate} has sent to the entity itself. */
-    public void withdrawActivationTells() {
-        areActivationTellsWithdrawn = true;
-    }
-
-    public boolean areActivationTellsWithdrawn() {
-        return areActivationTellsWithdrawn;
+    /** Returns the flag that makes later instances ignore the tells of this one's {@code onActivate} to itself. */
+    public AtomicBoolean activationTellsWithdrawn() {
+        if (activationTellsWithdrawn == null) {
+            activationTellsWithdrawn = new AtomicBoolean();
+        }
+        return activationTellsWithdrawn;
     }
 
     /**

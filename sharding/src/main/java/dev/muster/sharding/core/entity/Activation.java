@@ -57,6 +57,9 @@ public final class Activation extends EntityMailbox {
 
     private static final Duration MAX_BACKOFF_WHILE_STOPPING = Duration.ofSeconds(1);
 
+    /** The subject of an input that has ended without showing that the entity works. */
+    private static final Object KEEPS_STREAK = new Object();
+
     private static final Duration DORMANCY_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     private final Host host;
@@ -70,9 +73,6 @@ public final class Activation extends EntityMailbox {
 
     /** Whether the restart tracker has a record of this entity. It saves a lookup after each input. */
     private boolean isOnFailureStreak;
-
-    /** Whether an input of the current instance {@linkplain EntityInput#showsHealth shows health} if it succeeds. */
-    private boolean canEndFailureStreak;
 
     /** Whether the rejection that is being handled comes from the wake-up schedule, and not from the data. */
     private boolean isScheduleFailure;
@@ -294,7 +294,7 @@ public final class Activation extends EntityMailbox {
         switch (output) {
             case HANDLE -> handleInOrder(inputOf(subject));
             case SERVE_READ -> serveRead(inputOf(subject));
-            case FINISH_INPUT -> finishInput();
+            case FINISH_INPUT -> finishInput(subject == KEEPS_STREAK);
             case STASH -> stashOrRefuse(inputOf(subject));
             case REFUSE_AS_STOPPED -> inputOf(subject).refuse(this, Refusal.STOPPED, null);
             case REFUSE_DURING_BACKOFF -> inputOf(subject).refuse(this, Refusal.BACKING_OFF, null);
@@ -339,7 +339,7 @@ public final class Activation extends EntityMailbox {
                                         : isStoreFailure(subject instanceof Throwable cause ? cause : null));
             case COMPLETE_WRITE -> {
                 onWriteCommitted();
-                turns().onCommitted(this::onTurnCommitted);
+                turns().onCommitted(this::endFailureStreak);
             }
             case FAIL_REJECTED_WRITE ->
                 throw turns().onWriteFailed(
@@ -437,22 +437,22 @@ public final class Activation extends EntityMailbox {
         if (isDormant() && input.needsOnActivate() && !tryPrepareFor(input)) {
             return;
         }
-        canEndFailureStreak |= isOnFailureStreak && input.showsHealth();
+        // An entity that is watched, or that starts several failing pipes, would otherwise never back off.
+        boolean keepsStreak = isOnFailureStreak
+                && (input.kind() instanceof Input.Poll
+                        || (input.message() instanceof FeatureInput feature && feature.isObsolete()));
         input.handle(requireInstance());
         if (turns().isAwaitingRevival()) {
             perform(lifecycle().revive(conditions));
             return;
         }
-        perform(lifecycle().onInputHandled());
+        perform(lifecycle().onInputHandled(), keepsStreak ? KEEPS_STREAK : null);
     }
 
     private void serveRead(EntityInput input) {
         switch (input.offerToDormant(requireInstance())) {
             case HANDLE -> handleInOrder(input);
-            case ANSWERED -> {
-                endFailureStreak();
-                finishInput();
-            }
+            case ANSWERED -> finishInput(false);
             case REVIVE -> perform(lifecycle().revive(conditions));
         }
     }
@@ -484,13 +484,15 @@ public final class Activation extends EntityMailbox {
         }
     }
 
-    private void finishInput() {
+    private void finishInput(boolean keepsStreak) {
         if (turns().isCollecting()) {
             return;
         }
         onInputEnded();
         releaseActivationCharge();
-        onInputSucceeded();
+        if (!keepsStreak) {
+            endFailureStreak();
+        }
         requireInstance().writeIfNeeded();
     }
 
@@ -499,9 +501,6 @@ public final class Activation extends EntityMailbox {
             LOG.warn("{}", failure.getMessage(), failure.getCause());
             return failure;
         });
-        if (isOnFailureStreak && instance != null) {
-            instance.behavior().withdrawActivationTells();
-        }
         perform(lifecycle().onHandlerFailed(failure.skipsBackoff()), failure.getCause());
     }
 
@@ -656,7 +655,7 @@ public final class Activation extends EntityMailbox {
 
     private void completeErasure() {
         try {
-            turns().onCommitted(turn -> {});
+            turns().onCommitted(() -> {});
         } catch (EntityFailure failure) { // The caller has already received the failure.
             LOG.warn("[{}] was erased, but its thenReply or thenRun function failed", label(), failure.getCause());
         }
@@ -674,18 +673,6 @@ public final class Activation extends EntityMailbox {
 
     private boolean lastFailedOnStore() {
         return entities().restartTracker().failureStreak(entityId()).isCausedByStore();
-    }
-
-    /** A reminder runs without an input. */
-    private void onTurnCommitted(Turn turn) {
-        canEndFailureStreak |= turn.isStoredWork();
-        onInputSucceeded();
-    }
-
-    private void onInputSucceeded() {
-        if (canEndFailureStreak) {
-            endFailureStreak();
-        }
     }
 
     private void endFailureStreak() {
@@ -713,7 +700,6 @@ public final class Activation extends EntityMailbox {
             instance.close();
         }
         instance = null;
-        canEndFailureStreak = false;
         closeStorage();
     }
 

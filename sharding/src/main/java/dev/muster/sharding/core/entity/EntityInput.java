@@ -88,14 +88,6 @@ interface EntityInput {
         return null;
     }
 
-    /**
-     * Returns whether the input's success ends a series of failures. Polls and the work that each start repeats must
-     * not, or an entity that fails right after them would never back off.
-     */
-    default boolean showsHealth() {
-        return !(kind() instanceof Input.Poll);
-    }
-
     /** Is called when the input is next. Returns false if it now waits behind a blocked one, or was too late. */
     default boolean tryStart(EntityMailbox mailbox) {
         return true;

@@ -21,9 +21,9 @@ public interface FeatureInput {
         return false;
     }
 
-    /** See {@link EntityInput#showsHealth}. */
-    default boolean showsHealth() {
-        return true;
+    /** Returns whether {@link #handle} will run no handler, so that it says nothing about the entity's health. */
+    default boolean isObsolete() {
+        return false;
     }
 
     /** Is called instead of {@link #handle} if the input is a pipe's result, and no instance can receive it. */

@@ -35,11 +35,6 @@ final class InternalInput extends Mailbox.MessageNode {
     }
 
     @Override
-    public boolean showsHealth() {
-        return super.showsHealth() && (!(message instanceof FeatureInput input) || input.showsHealth());
-    }
-
-    @Override
     public void handle(EntityInstance instance) {
         if (message instanceof FeatureInput input) {
             input.handle(instance);

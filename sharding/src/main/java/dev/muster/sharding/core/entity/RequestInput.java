@@ -56,11 +56,6 @@ final class RequestInput extends Mailbox.MessageNode {
         return !delivery.replyTo().isOneWay();
     }
 
-    @Override
-    public boolean showsHealth() {
-        return super.showsHealth() && !(delivery.replyTo() instanceof ActivationTell);
-    }
-
     /** Answers a copy of a request that has an outcome, or lets a request follow those that are held or handed back. */
     @Override
     public boolean tryEndOnArrival(EntityMailbox mailbox) {
@@ -138,7 +133,7 @@ final class RequestInput extends Mailbox.MessageNode {
     @Override
     public void handle(EntityInstance instance) {
         if (delivery.replyTo() instanceof ActivationTell tell
-                && tell.isWithdrawn().getAsBoolean()) {
+                && tell.isWithdrawn().get()) {
             return;
         }
         instance.mailbox().shard().admission().handle(delivery, instance);

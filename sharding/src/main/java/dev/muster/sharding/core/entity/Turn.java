@@ -8,6 +8,7 @@ import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import java.time.Duration;
 import java.util.List;
@@ -140,8 +141,20 @@ public class Turn {
     }
 
     /** Returns whether a failure of this turn restarts the entity at once, and does not extend its failure streak. */
-    protected boolean skipsBackoff() {
-        return isStoredWork();
+    final boolean skipsBackoff() {
+        return isStoredWork() || isEarlierResult();
+    }
+
+    /** The pipes of one instance often fail together, which counts as one failure. */
+    private boolean isEarlierResult() {
+        return input() instanceof FeatureInput feature && feature.isEarlierResult();
+    }
+
+    /** Is called when the turn has made its instance fail. See {@link ActivationTell#isWithdrawn}. */
+    final void onInstanceFailed() {
+        if (isEarlierResult()) {
+            instance().behavior().activationTellsWithdrawn().set(true);
+        }
     }
 
     /** Is called when the turn's write or erasure has committed, before its outputs are performed. */

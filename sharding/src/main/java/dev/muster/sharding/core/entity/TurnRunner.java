@@ -154,6 +154,7 @@ final class TurnRunner {
             LOG.warn("{} failed", mailbox.label(), failure.getCause());
         }
         failure = new EntityFailure(mailbox, cause, turn.skipsBackoff(), turn.context());
+        turn.onInstanceFailed();
         mailbox.entities().counters().failures.increment();
         boolean wasOpen = end(turn, Result.FAILED, cause);
         instance.behavior().environment().onEntityFailed(cause, wasOpen ? turn.replyTo() : ReplyTo.IGNORE);
@@ -248,12 +249,12 @@ final class TurnRunner {
      *
      * @param onSucceeded runs after each turn that has succeeded
      */
-    void onCommitted(Consumer<Turn> onSucceeded) {
+    void onCommitted(Runnable onSucceeded) {
         Commit committed = Objects.requireNonNull(commit);
         committed.complete(turn -> {
             performOutputs(turn);
             if (failure == null) {
-                onSucceeded.accept(turn);
+                onSucceeded.run();
             }
         });
         if (committed.isErasure()) {
@@ -311,7 +312,7 @@ final class TurnRunner {
         commit = null;
         boolean skipsBackoff = abandoned != null && abandoned.skipsBackoff();
         if (abandoned != null) {
-            abandoned.abandon(mayBeStored, kind).forEach(fail);
+            abandoned.abandon(mayBeStored, kind).forEach(fail.andThen(Turn::onInstanceFailed));
         }
         return new EntityFailure(mailbox, cause, skipsBackoff);
     }

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * Puts the result of a pipe into the entity's mailbox.
  *
  * @param instanceNumber the {@linkplain PipesAndTimers number} of the instance that started the pipe
- * @param isPartOfStart whether {@code onActivate} has started the pipe, directly or with a tell to its own entity
  * @param resendInterval the time within which the parked request that started it is resent; null if there is none
  * @param span covers the wait for the pipe; null if it is not traced
  * @param context that of the turn that started the pipe
@@ -26,7 +25,6 @@ record NodePipeSink(
         EntityInstance instance,
         PipesAndTimers owner,
         int instanceNumber,
-        boolean isPartOfStart,
         @Nullable Duration resendInterval,
         @Nullable ObservedActivity span,
         RequestContext context)

@@ -28,11 +28,7 @@ public record Piped(
     }
 
     @Override
-    public boolean showsHealth() {
-        return !sink.isPartOfStart() && !isObsolete();
-    }
-
-    private boolean isObsolete() {
+    public boolean isObsolete() {
         return sink.owner().isObsolete(sink.instanceNumber(), sink.resendInterval() != null);
     }
 
@@ -62,12 +58,6 @@ public record Piped(
                 instance.behavior().markPipePendingAgain();
             }
             Turn turn = new Turn(instance, this) {
-                /** The pipes of one instance often fail together, which counts as one failure. */
-                @Override
-                protected boolean skipsBackoff() {
-                    return isEarlierResult();
-                }
-
                 @Override
                 protected void retryLater(RuntimeException reason) {
                     instance.behavior().markPipePendingAgain();

@@ -19,7 +19,6 @@ import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.pipe.RunningTimers.TimerFired;
 import dev.muster.sharding.foundation.observation.TraceContext;
-import dev.muster.sharding.foundation.request.ActivationTell;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -135,7 +134,6 @@ public final class PipesAndTimers implements EntityFeature {
                 turn.instance(),
                 this,
                 currentInstance,
-                turn.input() == null || turn.replyTo() instanceof ActivationTell,
                 resendInterval,
                 turn.observation().beginPipe(),
                 turn.context());
