@@ -81,6 +81,7 @@ public final class RefusalWarnings {
             case UNSENT_REQUESTS -> "look for an overloaded or unreachable node with muster ctl status";
             case PENDING_ASKS -> "send fewer large requests at once";
             case UNSENT_REPLIES -> "look for slow clients, or return smaller replies";
+            case PARTIAL_MESSAGES -> "send smaller requests and replies";
         };
     }
 }

@@ -161,7 +161,7 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
 
     private void chargePartialMessage(int bytes) {
         if (bytes != 0) {
-            transport.budget().charge(MemoryUse.QUEUED, bytes);
+            transport.budget().charge(MemoryUse.PARTIAL_MESSAGES, bytes);
         }
     }
 

@@ -26,7 +26,12 @@ public enum MemoryUse {
     /** Asks that wait for their reply, on their caller's node. */
     PENDING_ASKS,
     /** Replies and events that wait to be sent to another node or an HTTP client. */
-    UNSENT_REPLIES;
+    UNSENT_REPLIES,
+    /**
+     * Large requests and replies that are still arriving from another node. They cannot be refused, so they are separate,
+     * or one of them could take all the room that {@link #QUEUED} is guaranteed.
+     */
+    PARTIAL_MESSAGES;
 
     /** Returns the name in metrics and operator tools, such as {@code live-updates}. */
     public String label() {

@@ -20,6 +20,7 @@ import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
@@ -455,7 +456,10 @@ class StreamsTest {
         left.stop();
         stalled.countDown();
         await(() -> right.tallies.incompleteBytes.sum() > 0);
-        await(() -> MemoryBudget.of(right.system).usedBytes() > 0);
+        await(() -> MemoryBudget.of(right.system).usedBytes(MemoryUse.PARTIAL_MESSAGES) > 0);
+        assertThat(MemoryBudget.of(right.system).usedBytes(MemoryUse.QUEUED))
+                .as("the room for other requests is left to them")
+                .isZero();
         assertThat(right.transport.onNodeRemoved(gone)).succeedsWithin(1, TimeUnit.MINUTES);
 
         await(() -> right.tallies.incompleteBytes.sum() == 0);
