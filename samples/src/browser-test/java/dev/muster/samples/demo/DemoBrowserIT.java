@@ -225,6 +225,9 @@ class DemoBrowserIT {
             List<String> shares = new ArrayList<>();
             for (String name : names) {
                 assertThat(Collections.frequency(owners, name)).isGreaterThanOrEqualTo(owners.size() / names.length);
+                assertThat(ownersAccordingTo(name))
+                        .as("each node has its own copy")
+                        .isEqualTo(owners);
                 shares.add(name + " " + Collections.frequency(owners, name));
             }
             assertThat(page.locator(".owners li").allTextContents()).isEqualTo(shares);
