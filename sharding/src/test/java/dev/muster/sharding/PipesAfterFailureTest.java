@@ -75,17 +75,17 @@ class PipesAfterFailureTest {
     public static final class TellingLoader extends Entity<TellingLoader> {
         record Load() implements Request<TellingLoader, Void> {}
 
-        record Ping() implements Request<TellingLoader, Void> {}
+        record Touch() implements Request<TellingLoader, Void> {}
 
         private int loads;
 
         TellingLoader(Queue<Integer> loadCounts) {
-            on(Ping.class, ping -> done());
+            on(Touch.class, touch -> done());
             on(Load.class, load -> {
                 loadCounts.add(++loads);
                 for (int call = 0; call < 3 && loadCounts.size() < 10; call++) {
-                    pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Ping());
-                    self().tell(new Ping()); // A success between two failures, as under load.
+                    pipe(CompletableFuture.failedFuture(new IOException("down")), value -> new Touch());
+                    self().tell(new Touch()); // A success between two failures, as under load.
                 }
                 return done();
             });
@@ -169,7 +169,7 @@ class PipesAfterFailureTest {
         EntityRef<TellingLoader> loader = start(
                         new EntityType<>(TellingLoader.class, () -> new TellingLoader(results), settings))
                 .entity(TellingLoader.class, "a");
-        loader.tell(new TellingLoader.Ping());
+        loader.tell(new TellingLoader.Touch());
 
         patiently().until(() -> results.size() >= 10);
 
