@@ -401,7 +401,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         String trace = gateway.observer().traceTell(id, request.getClass());
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
-                        ? new ActivationTell(gateway.tellRetrier(), sender.activationTellsWithdrawn())
+                        ? new ActivationTell(gateway.tellRetrier(), sender.activationTellWithdrawal())
                         : gateway.tellRetrier();
         RequestDelivery delivery = gateway.typeContext()
                 .toDelivery(id, gateway.typeContext().toLocalPayload(request), replyTo, null, trace)

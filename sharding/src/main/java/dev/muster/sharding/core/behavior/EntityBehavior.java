@@ -11,6 +11,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.subscription.FollowedSource;
 import dev.muster.sharding.foundation.threads.Drainable;
 import dev.muster.sharding.foundation.watch.UpdateLog;
@@ -19,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -66,7 +66,7 @@ public final class EntityBehavior {
     private boolean hasBeenWatched;
     private String storedTypeName = "";
     private boolean isActivating;
-    private @Nullable AtomicBoolean activationTellsWithdrawn;
+    private ActivationTell.@Nullable Withdrawal activationTellWithdrawal;
     private boolean isWaitingForbidden;
     private @Nullable Instant frozenNow;
     private int pendingPipes;
@@ -329,11 +329,11 @@ public final class EntityBehavior {
     }
 
     /** Returns the flag that makes later instances ignore the tells of this one's {@code onActivate} to itself. */
-    public AtomicBoolean activationTellsWithdrawn() {
-        if (activationTellsWithdrawn == null) {
-            activationTellsWithdrawn = new AtomicBoolean();
+    public ActivationTell.Withdrawal activationTellWithdrawal() {
+        if (activationTellWithdrawal == null) {
+            activationTellWithdrawal = new ActivationTell.Withdrawal();
         }
-        return activationTellsWithdrawn;
+        return activationTellWithdrawal;
     }
 
     /**

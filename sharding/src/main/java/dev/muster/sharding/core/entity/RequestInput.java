@@ -133,7 +133,7 @@ final class RequestInput extends Mailbox.MessageNode {
     @Override
     public void handle(EntityInstance instance) {
         if (delivery.replyTo() instanceof ActivationTell tell
-                && tell.isWithdrawn().get()) {
+                && tell.withdrawal().isWithdrawn()) {
             return;
         }
         instance.mailbox().shard().admission().handle(delivery, instance);

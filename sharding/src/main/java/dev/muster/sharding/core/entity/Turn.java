@@ -150,10 +150,10 @@ public class Turn {
         return input() instanceof FeatureInput feature && feature.isEarlierResult();
     }
 
-    /** Is called when the turn has made its instance fail. See {@link ActivationTell#isWithdrawn}. */
+    /** Is called when the turn has made its instance fail. See {@link ActivationTell#withdrawal}. */
     final void onInstanceFailed() {
         if (isEarlierResult()) {
-            instance().behavior().activationTellsWithdrawn().set(true);
+            instance().behavior().activationTellWithdrawal().withdraw();
         }
     }
 

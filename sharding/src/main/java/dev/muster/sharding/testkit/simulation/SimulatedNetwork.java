@@ -195,7 +195,7 @@ final class SimulatedNetwork {
         OneWayReplyTo retrier = (tell, reason) -> returnTell(message, target, reason);
         ReplyTo replyTo = message.correlationId() == 0
                 ? delivery.replyTo() instanceof ActivationTell tell
-                        ? new ActivationTell(retrier, tell.isWithdrawn())
+                        ? new ActivationTell(retrier, tell.withdrawal())
                         : retrier
                 : new NetworkReplyTo(message, target);
         message.origin().node().openPolls().setOwner(delivery.replyTo(), owner);
