@@ -11,8 +11,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -97,6 +100,82 @@ class PipesAfterFailureTest {
         }
     }
 
+    /** Sends itself a tell for each open job when it starts. The first call of every job ends badly. */
+    public static final class Jobs extends Entity<Jobs> {
+        static final int COUNT = 500;
+
+        record Run(int job) implements Request<Jobs, Void> {}
+
+        record Done(int job, boolean isValid) implements Request<Jobs, Void> {}
+
+        record Touch() implements Request<Jobs, Void> {}
+
+        private final JobLog log;
+
+        Jobs(JobLog log, CompletableFuture<Boolean> firstCall) {
+            this.log = log;
+            on(Touch.class, touch -> done());
+            on(Run.class, run -> {
+                boolean isFirst = log.calls().incrementAndGet() <= COUNT;
+                pipe(
+                        isFirst ? firstCall : CompletableFuture.completedFuture(true),
+                        isValid -> new Done(run.job(), isValid));
+                return done();
+            });
+            on(Done.class, call -> {
+                if (!call.isValid()) {
+                    throw new IllegalStateException("planted");
+                }
+                log.finished().add(call.job());
+                return done();
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            log.starts().incrementAndGet();
+            IntStream.range(0, COUNT)
+                    .filter(job -> !log.finished().contains(job))
+                    .forEach(job -> self().tell(new Run(job)));
+        }
+    }
+
+    record JobLog(AtomicInteger starts, AtomicInteger calls, Set<Integer> finished) {}
+
+    /** Subscribes to a source whose thread sends it a result at once. */
+    public static final class Listener extends Entity<Listener> {
+        record Fail() implements Request<Listener, Void> {}
+
+        record Received(int start) implements Request<Listener, Void> {}
+
+        private final AtomicInteger starts;
+
+        Listener(AtomicInteger starts, Queue<Integer> results) {
+            this.starts = starts;
+            on(Fail.class, fail -> {
+                throw new IllegalStateException("planted");
+            });
+            on(Received.class, received -> {
+                results.add(received.start());
+                return done();
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            EntityRef<Listener> self = self();
+            int start = starts.incrementAndGet();
+            Runnable source = () -> {
+                if (start == 1) {
+                    self.tell(new Fail());
+                    self.tell(new Fail());
+                }
+                self.tell(new Received(start));
+            };
+            CompletableFuture.runAsync(source, task -> new Thread(task).start()).join();
+        }
+    }
+
     @AfterEach
     void stop() {
         kit.shutdownTestKit();
@@ -174,6 +253,42 @@ class PipesAfterFailureTest {
         patiently().until(() -> results.size() >= 10);
 
         assertThat(results).containsOnly(1);
+    }
+
+    @Test
+    void stages_that_fail_together_cause_one_restart() {
+        JobLog log = finishJobs(CompletableFuture.failedFuture(new IOException("down")));
+
+        assertThat(log.starts()).hasValue(2);
+        assertThat(log.calls()).hasValue(2 * Jobs.COUNT);
+    }
+
+    @Test
+    void a_burst_of_restarts_leaves_room_for_the_tells_of_the_last_start() {
+        JobLog log = finishJobs(CompletableFuture.completedFuture(false));
+
+        assertThat(log.starts()).hasValue(Jobs.COUNT + 1);
+        assertThat(log.calls()).hasValue(2 * Jobs.COUNT);
+    }
+
+    private JobLog finishJobs(CompletableFuture<Boolean> firstCall) {
+        JobLog log = new JobLog(new AtomicInteger(), new AtomicInteger(), ConcurrentHashMap.newKeySet());
+        start(new EntityType<>(Jobs.class, () -> new Jobs(log, firstCall), TestNode.PATIENT))
+                .entity(Jobs.class, "a")
+                .tell(new Jobs.Touch());
+        patiently().until(() -> log.finished().size() == Jobs.COUNT);
+        return log;
+    }
+
+    @Test
+    void a_backoff_keeps_the_tells_that_another_thread_has_sent_during_on_activate() {
+        AtomicInteger starts = new AtomicInteger();
+        start(new EntityType<>(Listener.class, () -> new Listener(starts, results), TestNode.PATIENT))
+                .entity(Listener.class, "a")
+                .tell(new Listener.Received(0));
+
+        patiently().until(() -> results.contains(3));
+        assertThat(results).containsExactly(0, 1, 2, 3);
     }
 
     private Sharding start(EntityType<?> type) {

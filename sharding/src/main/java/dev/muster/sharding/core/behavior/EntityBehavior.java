@@ -323,9 +323,12 @@ public final class EntityBehavior {
         return outputs;
     }
 
-    /** Returns whether this is the given entity, and its {@code onActivate} is running. */
+    /** Returns whether this is the given entity, and the caller is its {@code onActivate}. */
     public boolean isActivating(Class<?> type, String entityId) {
-        return isActivating && entityId.equals(id) && type.getSimpleName().equals(handlers.typeName());
+        return isActivating
+                && sideEffects.isInUserCode(Objects.requireNonNull(environment).currentThread())
+                && entityId.equals(id)
+                && type.getSimpleName().equals(handlers.typeName());
     }
 
     /** Returns the flag that makes later instances ignore the tells of this one's {@code onActivate} to itself. */

@@ -208,6 +208,21 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return tryHandBack;
     }
 
+    /** Frees the room of withdrawn tells before their turn, because a burst of restarts would fill the queue. */
+    final void dropWithdrawnTells() {
+        removeArrivals(input -> input.offerTo(delivery -> {
+            boolean isWithdrawn = ActivationTell.isWithdrawn(delivery);
+            if (isWithdrawn) {
+                onRequestReceived(delivery);
+            }
+            return isWithdrawn;
+        }));
+        InputQueue queue = queueIfPresent();
+        if (queue != null) {
+            queue.removeIf(ActivationTell::isWithdrawn);
+        }
+    }
+
     /** Makes a request whose turn had come the oldest waiting one again. */
     final void putBack(RequestDelivery delivery) {
         if (delivery.isTell() && holdsTellsFor(RequestObstacle.NO_LEASE)) {

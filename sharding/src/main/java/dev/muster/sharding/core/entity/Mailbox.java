@@ -2,6 +2,7 @@ package dev.muster.sharding.core.entity;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,34 @@ class Mailbox {
             MessageNode taken = next;
             next = null;
             return taken;
+        }
+
+        /** Joins two drained lists. */
+        static @Nullable MessageNode concat(@Nullable MessageNode first, @Nullable MessageNode second) {
+            if (first == null || second == null) {
+                return first == null ? second : first;
+            }
+            MessageNode last = first;
+            while (last.next != null) {
+                last = last.next;
+            }
+            last.next = second;
+            return first;
+        }
+
+        /** Returns a drained list without the messages that {@code tryRemove} takes. */
+        static @Nullable MessageNode removeIf(@Nullable MessageNode list, Predicate<EntityInput> tryRemove) {
+            MessageNode beforeFirst = new InternalInput("start");
+            beforeFirst.next = list;
+            MessageNode kept = beforeFirst;
+            while (kept.next != null) {
+                if (tryRemove.test(kept.next)) {
+                    kept.next = kept.next.next;
+                } else {
+                    kept = kept.next;
+                }
+            }
+            return beforeFirst.next;
         }
 
         final int stackedRequests() {

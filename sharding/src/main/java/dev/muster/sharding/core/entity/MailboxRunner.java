@@ -4,6 +4,7 @@ import dev.muster.membership.log.MdcSnapshots;
 import dev.muster.sharding.foundation.observation.EntityMdc;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,8 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     private static final int MAX_MESSAGES_PER_RUN = 32;
 
     private final Executor executor;
+
+    /** The drained messages that follow those of the current run, if there is one. */
     private @Nullable MessageNode remaining;
 
     MailboxRunner(Executor executor) {
@@ -56,16 +59,30 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     }
 
     private void processMessages() {
-        MessageNode next = remaining == null ? drain() : remaining;
+        MessageNode next = takeMessages();
         for (int handled = 0; next != null && handled < MAX_MESSAGES_PER_RUN; handled++) {
             MessageNode later = next.takeNext();
             receive(next);
-            next = later == null ? drain() : later;
+            next = later == null ? takeMessages() : later;
         }
-        remaining = next;
+        remaining = MessageNode.concat(next, remaining);
         if (next != null || !(canCloseWhenEmpty() ? tryCloseAndNotify() : trySetIdle())) {
             executor.execute(this);
         }
+    }
+
+    private @Nullable MessageNode takeMessages() {
+        MessageNode taken = remaining;
+        if (taken == null) {
+            return drain();
+        }
+        remaining = null;
+        return taken;
+    }
+
+    /** Removes matching messages that have arrived since the last drain. Only {@link #receive} may call this. */
+    final void removeArrivals(Predicate<EntityInput> tryRemove) {
+        remaining = MessageNode.concat(remaining, MessageNode.removeIf(drain(), tryRemove));
     }
 
     private boolean tryCloseAndNotify() {

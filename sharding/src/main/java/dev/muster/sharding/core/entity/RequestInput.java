@@ -60,7 +60,8 @@ final class RequestInput extends Mailbox.MessageNode {
     @Override
     public boolean tryEndOnArrival(EntityMailbox mailbox) {
         mailbox.onRequestReceived(delivery);
-        if (mailbox.shard().recentOutcomes().tryAnswer(delivery)) {
+        if (ActivationTell.isWithdrawn(delivery)
+                || mailbox.shard().recentOutcomes().tryAnswer(delivery)) {
             return true;
         }
         Predicate<RequestDelivery> tryHandBack = mailbox.handBackQueued();
@@ -132,10 +133,6 @@ final class RequestInput extends Mailbox.MessageNode {
 
     @Override
     public void handle(EntityInstance instance) {
-        if (delivery.replyTo() instanceof ActivationTell tell
-                && tell.withdrawal().isWithdrawn()) {
-            return;
-        }
         instance.mailbox().shard().admission().handle(delivery, instance);
     }
 

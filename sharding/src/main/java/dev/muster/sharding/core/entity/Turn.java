@@ -150,10 +150,16 @@ public class Turn {
         return input() instanceof FeatureInput feature && feature.isEarlierResult();
     }
 
+    /** Returns whether the failure that the turn has just had requires a restart. */
+    protected boolean failsInstance() {
+        return true;
+    }
+
     /** Is called when the turn has made its instance fail. See {@link ActivationTell#withdrawal}. */
     final void onInstanceFailed() {
         if (isEarlierResult()) {
             instance().behavior().activationTellWithdrawal().withdraw();
+            instance().mailbox().dropWithdrawnTells();
         }
     }
 

@@ -150,11 +150,18 @@ final class TurnRunner {
     }
 
     private void fail(Turn turn, Throwable cause) {
-        if (failure != null) { // Only the last failure is logged by the restart.
-            LOG.warn("{} failed", mailbox.label(), failure.getCause());
+        if (turn.failsInstance()) {
+            if (failure != null) { // Only the last failure is logged by the restart.
+                LOG.warn("{} failed", mailbox.label(), failure.getCause());
+            }
+            failure = new EntityFailure(mailbox, cause, turn.skipsBackoff(), turn.context());
+            turn.onInstanceFailed();
+        } else {
+            turn.runInContext(() -> {
+                LOG.warn("A pipe that {} started before its restart failed", mailbox.label(), cause);
+                return cause;
+            });
         }
-        failure = new EntityFailure(mailbox, cause, turn.skipsBackoff(), turn.context());
-        turn.onInstanceFailed();
         mailbox.entities().counters().failures.increment();
         boolean wasOpen = end(turn, Result.FAILED, cause);
         instance.behavior().environment().onEntityFailed(cause, wasOpen ? turn.replyTo() : ReplyTo.IGNORE);

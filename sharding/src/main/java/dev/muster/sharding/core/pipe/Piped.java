@@ -57,19 +57,47 @@ public record Piped(
             if (countedBy != instance) { // Otherwise it would end the wait for one of this instance's own pipes.
                 instance.behavior().markPipePendingAgain();
             }
-            Turn turn = new Turn(instance, this) {
-                @Override
-                protected void retryLater(RuntimeException reason) {
-                    instance.behavior().markPipePendingAgain();
-                    mailbox.tellAfter(
-                            retryDelayFor(reason), new Piped(sink, request, trace, hasAwaitedResend, instance));
-                }
-            };
+            ResultTurn turn = new ResultTurn(instance, this);
             turn.perform(turn.runHandler(
                     Piped.class,
                     trace,
                     sink.context(),
-                    () -> instance.behavior().receivePiped(request)));
+                    () -> instance.behavior().receivePiped(turn::produceRequest)));
+        }
+    }
+
+    private static final class ResultTurn extends Turn {
+        private final Piped result;
+        private boolean hasRequest;
+
+        ResultTurn(EntityInstance instance, Piped result) {
+            super(instance, result);
+            this.result = result;
+        }
+
+        Object produceRequest() {
+            Object produced = result.request.get();
+            hasRequest = true;
+            return produced;
+        }
+
+        /**
+         * Until a result has become a request, only the code of the instance that started the pipe has run. If that
+         * instance is gone, there is nothing to restart, unless a parked request may be waiting for the result.
+         */
+        @Override
+        protected boolean failsInstance() {
+            return hasRequest || !result.isEarlierResult() || result.sink.resendInterval() != null;
+        }
+
+        @Override
+        protected void retryLater(RuntimeException reason) {
+            instance().behavior().markPipePendingAgain();
+            instance()
+                    .mailbox()
+                    .tellAfter(
+                            retryDelayFor(reason),
+                            new Piped(result.sink, result.request, result.trace, result.hasAwaitedResend, instance()));
         }
     }
 }

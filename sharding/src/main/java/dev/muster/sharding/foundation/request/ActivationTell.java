@@ -16,10 +16,10 @@ public record ActivationTell(OneWayReplyTo retrier, Withdrawal withdrawal) imple
         public void withdraw() {
             isWithdrawn = true;
         }
+    }
 
-        public boolean isWithdrawn() {
-            return isWithdrawn;
-        }
+    public static boolean isWithdrawn(RequestDelivery delivery) {
+        return delivery.replyTo() instanceof ActivationTell tell && tell.withdrawal.isWithdrawn;
     }
 
     @Override
