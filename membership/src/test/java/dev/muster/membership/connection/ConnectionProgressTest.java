@@ -99,8 +99,8 @@ class ConnectionProgressTest {
         ConnectionProgress slowControl = new ConnectionProgress(true, Duration.ofSeconds(30));
         ConnectionProgress slowMessages = new ConnectionProgress(false, Duration.ofSeconds(30));
 
-        assertThat(run(50, tick -> slowControl.tick(tick, 0, SMALL, true)).indexOf(Action.REPLACE))
-                .isEqualTo(42);
+        assertThat(run(60, tick -> slowControl.tick(tick, 0, SMALL, true)).indexOf(Action.REPLACE))
+                .isEqualTo(50);
         assertThat(run(50, tick -> slowMessages.tick(tick, 0, SMALL, true)).indexOf(Action.REPLACE))
                 .isEqualTo(10);
     }

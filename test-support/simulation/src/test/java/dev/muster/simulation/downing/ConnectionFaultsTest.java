@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -40,6 +41,13 @@ class ConnectionFaultsTest {
 
         System.out.print(coverage);
         assertThat(coverage.namesNeverHit()).isEmpty();
+    }
+
+    /** The round trip jumps to almost two fifths of the long lease of the wan profile. */
+    @Test
+    void a_sudden_long_delay_is_not_taken_for_a_dead_connection() {
+        assertThat(runRandomFaults(807, CoverageCounters.of(ConnectionFaultsRun.COVERAGE_EVENTS)))
+                .isEmpty();
     }
 
     @Test
@@ -95,13 +103,23 @@ class ConnectionFaultsTest {
 
     private static CoverageCounters requireRecovery(int seeds) {
         CoverageCounters coverage = CoverageCounters.of(ConnectionFaultsRun.COVERAGE_EVENTS);
-        for (int seed = 1; seed <= seeds; seed++) {
-            ConnectionFaultsRun run =
-                    new ConnectionFaultsRun(seed, PROFILES_BY_SEED.get(seed % PROFILES_BY_SEED.size()), Set.of());
-            assertThat(run.run(ConnectionFaultsRun::injectRandomFaults)).isEmpty();
+        List<String> violations = IntStream.rangeClosed(1, seeds)
+                .parallel()
+                .mapToObj(seed -> runRandomFaults(seed, coverage))
+                .flatMap(Optional::stream)
+                .toList();
+        assertThat(violations).isEmpty();
+        return coverage;
+    }
+
+    private static Optional<String> runRandomFaults(int seed, CoverageCounters coverage) {
+        ConnectionFaultsRun run =
+                new ConnectionFaultsRun(seed, PROFILES_BY_SEED.get(seed % PROFILES_BY_SEED.size()), Set.of());
+        Optional<String> violation = run.run(ConnectionFaultsRun::injectRandomFaults);
+        synchronized (coverage) {
             coverage.addAll(run.coverage);
         }
-        return coverage;
+        return violation;
     }
 
     /** Returns the violations after evenly spaced outages, the longest of which is 1 ms below {@code give-up-after}. */
