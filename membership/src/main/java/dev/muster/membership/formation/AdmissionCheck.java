@@ -77,6 +77,7 @@ final class AdmissionCheck {
         if (members.isEmpty()) {
             return true;
         }
+        admittingClusterId = 0; // Another node can take the address while this one waits.
         if (nowNanos - nextQueryNanos >= 0) {
             nextQueryNanos = nowNanos + QUERY_INTERVAL_NANOS;
             for (NodeId member : members) {
@@ -106,7 +107,7 @@ final class AdmissionCheck {
         if (mustReachAll
                 && reply.queryNanos() != 0
                 && nowNanos - reply.queryNanos() >= maxRoundTripNanos
-                && view.advertises(from, peer -> peer.lease() == AdvertisedState.LeaseStatus.VALID)) {
+                && !view.advertises(from, peer -> peer.lease() != AdvertisedState.LeaseStatus.VALID)) {
             return;
         }
         memberCounts.put(from, reply.memberCount());

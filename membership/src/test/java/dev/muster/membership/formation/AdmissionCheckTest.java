@@ -61,6 +61,26 @@ class AdmissionCheckTest {
     }
 
     @Test
+    void a_reply_that_an_outage_has_held_back_does_not_count() {
+        joiner.onReply(1 + MAX_ROUND_TRIP, MEMBER, new FormationMessage.AddressReply(CLUSTER, JOINER, 1, 1), outputs);
+        seeMember(true);
+
+        assertThat(joiner.checkOrAsk(0, CLUSTER, outputs)).isFalse();
+    }
+
+    @Test
+    void a_node_that_had_to_wait_asks_again_whether_its_address_is_free() {
+        NodeId other = new NodeId("c", 1, 4);
+        seeMembers(true, MEMBER, other);
+        members.remove(PREDECESSOR);
+        assertThat(askMember(true)).isFalse();
+
+        joiner.onReply(0, other, new FormationMessage.AddressReply(CLUSTER, PREDECESSOR, 2, 0), outputs);
+
+        assertThat(joiner.checkOrAsk(0, CLUSTER, outputs)).isFalse();
+    }
+
+    @Test
     void a_node_waits_for_a_live_member_that_it_has_not_heard_of() {
         seeMember(true);
 

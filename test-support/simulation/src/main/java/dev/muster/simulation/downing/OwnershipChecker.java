@@ -6,8 +6,16 @@ import java.util.function.Consumer;
 /** Checks the promise of one owner throughout a run, and throws a {@link DowningViolationException} if it is broken. */
 final class OwnershipChecker {
     private final DowningWorld world;
-    private long fencedNodes;
-    private long removedNodes;
+    private final int[] founders = new int[BitMasks.CAPACITY];
+
+    /** The nodes that each cluster has fenced, by its founder. */
+    private final long[] fencedNodes = new long[BitMasks.CAPACITY];
+
+    private final long[] removedNodes = new long[BitMasks.CAPACITY];
+
+    /** The nodes that any cluster has fenced or removed. */
+    private long expelledNodes;
+
     private Consumer<String> onLeaseOutsideCluster = problem -> {
         throw violation(problem);
     };
@@ -20,24 +28,28 @@ final class OwnershipChecker {
         world.findRunningNode(victim).filter(SimulatedDowningNode::hasLease).ifPresent(node -> {
             throw violation("node " + victim + " was fenced by node " + decider.nodeIndex + " while it holds a lease");
         });
-        fencedNodes |= BitMasks.of(victim);
+        fencedNodes[founderOf(decider.nodeIndex)] |= BitMasks.of(victim);
+        expelledNodes |= BitMasks.of(victim);
     }
 
     /** Notes that a member now treats {@code nodes} as removed, and may take over their work. */
-    void onRemoved(long nodes) {
-        removedNodes |= nodes;
+    void onRemoved(SimulatedDowningNode member, long nodes) {
+        removedNodes[founderOf(member.nodeIndex)] |= nodes;
+        expelledNodes |= nodes;
         BitMasks.forEach(nodes, node -> world.findRunningNode(node).ifPresent(this::check));
     }
 
     /**
-     * Notes that no running node is a member. Their cluster may have admitted and fenced some of them without their
-     * noticing, which does not bind the next cluster.
+     * Notes which cluster a node has entered. Another one may have admitted and fenced it without its noticing, which
+     * does not bind this one.
      */
-    void onClusterEnded() {
-        for (SimulatedDowningNode node : world.runningNodes()) {
-            fencedNodes &= ~BitMasks.of(node.nodeIndex);
-            removedNodes &= ~BitMasks.of(node.nodeIndex);
-        }
+    void onEntered(int nodeIndex, int founder) {
+        founders[nodeIndex] = founder;
+    }
+
+    /** Returns the node that has formed the cluster of a member. */
+    int founderOf(int nodeIndex) {
+        return founders[nodeIndex];
     }
 
     /** Replaces the violation for a lease that another cluster disregards, so that a test can examine what follows. */
@@ -46,7 +58,7 @@ final class OwnershipChecker {
     }
 
     boolean isFencedOrRemoved(int nodeIndex) {
-        return BitMasks.contains(fencedNodes | removedNodes, nodeIndex);
+        return BitMasks.contains(expelledNodes, nodeIndex);
     }
 
     /** Checks that {@code node}, if it has a lease, is neither fenced nor removed and is the only owner of its work. */
@@ -54,10 +66,10 @@ final class OwnershipChecker {
         if (!node.hasLease()) {
             return;
         }
-        if (BitMasks.contains(fencedNodes, node.nodeIndex)) {
+        if (BitMasks.contains(fencedNodes[founderOf(node.nodeIndex)], node.nodeIndex)) {
             throw violation("node " + node.nodeIndex + " has resumed after it was fenced");
         }
-        if (BitMasks.contains(removedNodes, node.nodeIndex)) {
+        if (BitMasks.contains(removedNodes[founderOf(node.nodeIndex)], node.nodeIndex)) {
             onLeaseOutsideCluster.accept("node " + node.nodeIndex + " has a lease after it was removed");
         }
         if (node.hostedShardsMask() == 0 || (world.formationSetup != null && !world.formationSetup.hasStore())) {

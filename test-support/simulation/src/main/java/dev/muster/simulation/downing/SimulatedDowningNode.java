@@ -130,7 +130,6 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
             runPeriodicMembershipAndShardingTasks();
         } else if (formationDriver == null) {
             if (world.shouldFormCluster(this)) {
-                world.checker.onClusterEnded();
                 formCluster();
             } else {
                 sendToRandomAddress(new PekkoMessage.Join());
@@ -182,6 +181,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
     }
 
     void formCluster() {
+        world.checker.onEntered(nodeIndex, nodeIndex);
         daemon.formCluster();
         notifyDowningIfGossipChanged();
     }
@@ -224,7 +224,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         daemon.runLeaderActions();
         notifyDowningIfGossipChanged();
         if (localClockNanos() - unfencedLeaseExpiryNanos >= 0) {
-            world.checker.onRemoved(pendingRemovals);
+            world.checker.onRemoved(this, pendingRemovals);
             pendingRemovals = 0;
         }
         if (daemon.isExiting()) {
@@ -347,6 +347,9 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
             }
             notifyDowningIfGossipChanged();
         } else if (message instanceof PekkoMessage.Welcome welcome) {
+            if (!daemon.isMember()) {
+                world.checker.onEntered(nodeIndex, world.checker.founderOf(from));
+            }
             daemon.onWelcome(welcome.gossip());
             notifyDowningIfGossipChanged();
         } else if (message instanceof PekkoMessage.ExitingConfirmed) {
@@ -375,7 +378,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
                     removed,
                     node -> world.findRunningNode(node)
                             .filter(running -> !running.isRemovableByPekko())
-                            .ifPresent(running -> world.checker.onRemoved(BitMasks.of(node))));
+                            .ifPresent(running -> world.checker.onRemoved(this, BitMasks.of(node))));
             reportedGossip = next;
             if (world.exitChecker != null) {
                 world.exitChecker.onGossip(this);

@@ -7,6 +7,7 @@ import dev.muster.membership.rules.DowningRule;
 import dev.muster.membership.rules.FormationRule;
 import dev.muster.simulation.downing.ClusterLifecycleRun;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -38,11 +39,19 @@ class ClusterLifecycleSimulationTest {
     }
 
     private static void requireSound(ClusterLifecycleRun.StoreMode storeMode, int seeds) {
-        for (long seed = 1; seed <= seeds; seed++) {
-            assertThat(ClusterLifecycleRun.runAndFindViolation(seed, storeMode))
-                    .as("seed %d", seed)
-                    .isEmpty();
-        }
+        List<String> violations = LongStream.rangeClosed(1, seeds)
+                .parallel()
+                .mapToObj(seed -> ClusterLifecycleRun.runAndFindViolation(seed, storeMode)
+                        .map(violation -> "seed " + seed + ": " + violation))
+                .flatMap(Optional::stream)
+                .toList();
+        assertThat(violations).isEmpty();
+    }
+
+    @Test
+    void a_reply_from_before_an_outage_does_not_let_a_node_displace_its_clone() {
+        assertThat(ClusterLifecycleRun.runAndFindViolation(854, ClusterLifecycleRun.StoreMode.SHARED))
+                .isEmpty();
     }
 
     @Test
