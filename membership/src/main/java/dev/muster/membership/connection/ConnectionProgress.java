@@ -67,10 +67,10 @@ public final class ConnectionProgress {
 
     private int ticksUntilCalm;
 
-    /** Creates the state of a connection whose requests last two fifths of the node lease, within the limits above. */
+    /** Creates the state of a connection whose requests last three eighths of the node lease, within the limits above. */
     public ConnectionProgress(boolean isControl, Duration lease) {
         this.isControl = isControl;
-        long share = Math.max(MIN_REQUESTS, lease.dividedBy(TICK) * 2 / 5);
+        long share = Math.max(MIN_REQUESTS, lease.dividedBy(TICK) * 3 / 8);
         this.usualRequests = isControl ? share : Math.min(share, MAX_MESSAGE_CONNECTION_REQUESTS);
     }
 

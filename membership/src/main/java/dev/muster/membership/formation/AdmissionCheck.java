@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a node from joining until it can serve. The joiner sends a query to the members, and this class implements
@@ -47,8 +47,10 @@ final class AdmissionCheck {
     /** The members that have replied, each with its latest count of live members. */
     private final Map<NodeId, Integer> memberCounts = new HashMap<>();
 
+    /** The predecessor that each member has named in its latest reply, if any. */
+    private final Map<NodeId, NodeId> predecessors = new TreeMap<>();
+
     private long admittingClusterId;
-    private @Nullable NodeId predecessor;
     private long nextQueryNanos;
 
     AdmissionCheck(FormationContext context, FormationView view) {
@@ -69,12 +71,12 @@ final class AdmissionCheck {
         long replyCount = liveMembers.stream().filter(memberCounts::containsKey).count();
         NavigableSet<NodeId> members = new TreeSet<>(liveMembers);
         members.removeIf(member -> !mustReachAll || memberCounts.getOrDefault(member, Integer.MAX_VALUE) <= replyCount);
-        if (liveMembers.isEmpty() || admittingClusterId == clusterId) {
-            predecessor = null;
-        } else {
+        predecessors.keySet().retainAll(liveMembers);
+        if (admittingClusterId != clusterId) {
             liveMembers.stream().limit(FormationView.MAX_JOIN_NODES).forEach(members::add);
         }
         if (members.isEmpty()) {
+            predecessors.clear();
             return true;
         }
         admittingClusterId = 0; // Another node can take the address while this one waits.
@@ -113,8 +115,9 @@ final class AdmissionCheck {
         memberCounts.put(from, reply.memberCount());
         if (reply.holder().equals(self)) {
             admittingClusterId = reply.attemptId();
+            predecessors.remove(from);
         } else {
-            predecessor = reply.holder();
+            predecessors.put(from, reply.holder());
             if (checkedPredecessors.add(reply.holder())) {
                 outputs.add(new FormationOutput.CheckPredecessor(reply.holder()));
             }
@@ -129,7 +132,7 @@ final class AdmissionCheck {
 
     /** Returns the member for whose removal this node is waiting, if any. */
     Optional<NodeId> predecessor() {
-        return Optional.ofNullable(predecessor);
+        return predecessors.values().stream().findFirst();
     }
 
     // The member's side

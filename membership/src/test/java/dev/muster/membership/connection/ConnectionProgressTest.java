@@ -100,7 +100,7 @@ class ConnectionProgressTest {
         ConnectionProgress slowMessages = new ConnectionProgress(false, Duration.ofSeconds(30));
 
         assertThat(run(60, tick -> slowControl.tick(tick, 0, SMALL, true)).indexOf(Action.REPLACE))
-                .isEqualTo(50);
+                .isEqualTo(47);
         assertThat(run(50, tick -> slowMessages.tick(tick, 0, SMALL, true)).indexOf(Action.REPLACE))
                 .isEqualTo(10);
     }

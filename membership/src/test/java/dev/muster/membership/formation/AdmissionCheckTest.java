@@ -78,6 +78,7 @@ class AdmissionCheckTest {
         joiner.onReply(0, other, new FormationMessage.AddressReply(CLUSTER, PREDECESSOR, 2, 0), outputs);
 
         assertThat(joiner.checkOrAsk(0, CLUSTER, outputs)).isFalse();
+        assertThat(joiner.predecessor()).contains(PREDECESSOR);
     }
 
     @Test

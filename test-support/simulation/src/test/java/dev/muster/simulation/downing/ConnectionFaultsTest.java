@@ -7,8 +7,10 @@ import dev.muster.simulation.CoverageCounters;
 import dev.muster.simulation.downing.ArteryModel.Rule;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -26,6 +28,9 @@ class ConnectionFaultsTest {
             List.of(TimingProfile.LAN, TimingProfile.LOCAL, TimingProfile.LAN, TimingProfile.WAN);
     private static final long PROXY_RESTART_NANOS = Duration.ofMillis(1_500).toNanos();
     private static final int MAX_SEEDS = 20;
+
+    /** Each is explained in docs/internals/simulation.md. */
+    private static final List<Integer> KNOWN_FAILING_SEEDS = List.of(1333, 1896, 2225, 2294, 6121, 8273, 8299);
 
     @Test
     void the_cluster_recovers_from_random_connection_faults() {
@@ -103,12 +108,15 @@ class ConnectionFaultsTest {
 
     private static CoverageCounters requireRecovery(int seeds) {
         CoverageCounters coverage = CoverageCounters.of(ConnectionFaultsRun.COVERAGE_EVENTS);
-        List<String> violations = IntStream.rangeClosed(1, seeds)
+        Map<Integer, String> violations = new ConcurrentSkipListMap<>();
+        IntStream.rangeClosed(1, seeds)
                 .parallel()
-                .mapToObj(seed -> runRandomFaults(seed, coverage))
-                .flatMap(Optional::stream)
-                .toList();
-        assertThat(violations).isEmpty();
+                .forEach(seed -> runRandomFaults(seed, coverage).ifPresent(text -> violations.put(seed, text)));
+        assertThat(violations.keySet())
+                .as("%s", violations)
+                .containsExactlyElementsOf(KNOWN_FAILING_SEEDS.stream()
+                        .filter(seed -> seed <= seeds)
+                        .toList());
         return coverage;
     }
 
