@@ -42,6 +42,8 @@ class PipesAfterFailureTest {
 
         record Fail() implements Request<Batch, Void> {}
 
+        record FailCalls(int count) implements Request<Batch, Void> {}
+
         record Done(int number) implements Request<Batch, Void> {}
 
         Batch(List<CompletableFuture<Integer>> calls, Queue<Integer> results) {
@@ -51,6 +53,10 @@ class PipesAfterFailureTest {
             });
             on(Fail.class, fail -> {
                 throw new IllegalStateException("planted");
+            });
+            on(FailCalls.class, fail -> {
+                calls.subList(0, fail.count()).forEach(call -> call.completeExceptionally(new IOException("down")));
+                return done();
             });
             on(Done.class, call -> {
                 results.add(call.number());
@@ -141,6 +147,34 @@ class PipesAfterFailureTest {
     }
 
     record JobLog(AtomicInteger starts, AtomicInteger calls, Set<Integer> finished) {}
+
+    /** Starts its next call on each start, unless the previous one is still running. */
+    public static final class Resumer extends Entity<Resumer> {
+        record Fail() implements Request<Resumer, Void> {}
+
+        record Touch() implements Request<Resumer, Void> {}
+
+        private final List<CompletableFuture<Integer>> calls;
+        private final Queue<Integer> started;
+
+        Resumer(List<CompletableFuture<Integer>> calls, Queue<Integer> started) {
+            this.calls = calls;
+            this.started = started;
+            on(Touch.class, touch -> done());
+            on(Fail.class, fail -> {
+                throw new IllegalStateException("planted");
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            int next = started.size();
+            if (next == 0 || calls.get(next - 1).isDone()) {
+                started.add(next);
+                pipe(calls.get(next), value -> new Touch());
+            }
+        }
+    }
 
     /** Subscribes to a source whose thread sends it a result at once. */
     public static final class Listener extends Entity<Listener> {
@@ -269,6 +303,29 @@ class PipesAfterFailureTest {
 
         assertThat(log.starts()).hasValue(Jobs.COUNT + 1);
         assertThat(log.calls()).hasValue(2 * Jobs.COUNT);
+    }
+
+    @Test
+    void a_stage_that_fails_after_a_restart_causes_another() {
+        EntityRef<Resumer> resumer = start(
+                        new EntityType<>(Resumer.class, () -> new Resumer(calls, results), TestNode.PATIENT))
+                .entity(Resumer.class, "a");
+        assertThatThrownBy(() -> resumer.await(new Resumer.Fail())).isInstanceOf(EntityFailed.class);
+        resumer.await(new Resumer.Touch());
+
+        calls.get(0).completeExceptionally(new IOException("down"));
+
+        patiently().until(() -> results.contains(1));
+    }
+
+    @Test
+    void a_failed_stage_does_not_end_a_series_of_failures() {
+        EntityRef<Batch> batch = startBatch(Duration.ofHours(1));
+
+        batch.await(new Batch.FailCalls(3));
+        assertThatThrownBy(() -> batch.await(new Batch.Fail())).hasMessageContaining("planted");
+
+        assertThatThrownBy(() -> batch.await(new Batch.Done(0))).hasMessageContaining("times in a row");
     }
 
     private JobLog finishJobs(CompletableFuture<Boolean> firstCall) {

@@ -442,6 +442,7 @@ public final class Activation extends EntityMailbox {
                 && (input.kind() instanceof Input.Poll
                         || (input.message() instanceof FeatureInput feature && feature.isObsolete()));
         input.handle(requireInstance());
+        keepsStreak |= turns().takeIgnoredFailure();
         if (turns().isAwaitingRevival()) {
             perform(lifecycle().revive(conditions));
             return;

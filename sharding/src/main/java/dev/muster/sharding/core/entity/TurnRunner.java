@@ -40,6 +40,8 @@ final class TurnRunner {
     /** Null until user code has failed. The instance handles no input after that. */
     private @Nullable EntityFailure failure;
 
+    private boolean hasIgnoredFailure;
+
     TurnRunner(EntityInstance instance) {
         this.instance = instance;
         this.mailbox = instance.mailbox();
@@ -157,6 +159,7 @@ final class TurnRunner {
             failure = new EntityFailure(mailbox, cause, turn.skipsBackoff(), turn.context());
             turn.onInstanceFailed();
         } else {
+            hasIgnoredFailure = true;
             turn.runInContext(() -> {
                 LOG.warn("A pipe that {} started before its restart failed", mailbox.label(), cause);
                 return cause;
@@ -169,6 +172,13 @@ final class TurnRunner {
             turn.onFailed(cause);
             turn.answer(new BehaviorOutput.Fail(cause));
         }
+    }
+
+    /** Returns whether a turn has failed without a restart since the previous call. */
+    boolean takeIgnoredFailure() {
+        boolean taken = hasIgnoredFailure;
+        hasIgnoredFailure = false;
+        return taken;
     }
 
     /** Undoes a turn whose write has to wait for a rollout or for stored messages. */

@@ -40,7 +40,8 @@ record NodePipeSink(
         if (span != null) {
             span.end(Result.SUCCESS, null);
         }
-        Piped result = new Piped(this, request, ObservedActivity.traceContextOf(span), false, instance);
+        Piped result = new Piped(
+                this, request, ObservedActivity.traceContextOf(span), owner.currentInstance(), false, instance);
         if (mailbox.entities().typeContext().environment().tryRedirectPipeResult(result)) {
             return;
         }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.pipe;
 
+import dev.muster.sharding.core.entity.EntityFeature;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.FeatureInput;
@@ -12,10 +13,16 @@ import java.util.function.Supplier;
  * The mailbox message for a completed pipe: where it was started, the request that it produced, and its trace
  * context. The simple name of this class is a documented metric and span label, so it must not change.
  *
+ * @param numberAtArrival the {@linkplain PipesAndTimers number} of the instance that was current when the pipe ended
  * @param countedBy the instance that counts this pipe as pending
  */
 public record Piped(
-        NodePipeSink sink, Supplier<Object> request, String trace, boolean hasAwaitedResend, EntityInstance countedBy)
+        NodePipeSink sink,
+        Supplier<Object> request,
+        String trace,
+        int numberAtArrival,
+        boolean hasAwaitedResend,
+        EntityInstance countedBy)
         implements FeatureInput {
     @Override
     public Input kind() {
@@ -49,7 +56,9 @@ public record Piped(
             discard();
         } else if (resendInterval != null && !hasAwaitedResend && sink.isInstanceStopped()) {
             // Its parked request may be about to start the work again.
-            sink.instance().mailbox().tellAfter(resendInterval, new Piped(sink, request, trace, true, countedBy));
+            sink.instance()
+                    .mailbox()
+                    .tellAfter(resendInterval, new Piped(sink, request, trace, numberAtArrival, true, countedBy));
         } else if (!mailbox.hasLease()) {
             mailbox.tellAfter(NO_LEASE_DELAY, this);
         } else {
@@ -82,12 +91,14 @@ public record Piped(
         }
 
         /**
-         * Until a result has become a request, only the code of the instance that started the pipe has run. If that
-         * instance is gone, there is nothing to restart, unless a parked request may be waiting for the result.
+         * Until a result has become a request, only the code of the instance that started the pipe has run. A restart
+         * then adds nothing if there has been one since the pipe ended, unless a request may be waiting for the result.
          */
         @Override
         protected boolean failsInstance() {
-            return hasRequest || !result.isEarlierResult() || result.sink.resendInterval() != null;
+            return hasRequest
+                    || result.numberAtArrival == result.sink.owner().currentInstance()
+                    || instance().mailbox().needs(EntityFeature.Need.REPLY);
         }
 
         @Override
@@ -97,7 +108,13 @@ public record Piped(
                     .mailbox()
                     .tellAfter(
                             retryDelayFor(reason),
-                            new Piped(result.sink, result.request, result.trace, result.hasAwaitedResend, instance()));
+                            new Piped(
+                                    result.sink,
+                                    result.request,
+                                    result.trace,
+                                    result.numberAtArrival,
+                                    result.hasAwaitedResend,
+                                    instance()));
         }
     }
 }

@@ -45,7 +45,7 @@ public final class PipesAndTimers implements EntityFeature {
     /** The latest pipe that has ended in time for a move, while its result is queued, possibly behind a slow handler. */
     private final AtomicReference<@Nullable NodePipeSink> queuedResult = new AtomicReference<>();
 
-    private int currentInstance;
+    private volatile int currentInstance;
 
     /** The pipes of instances with a lower number are obsolete. */
     private int firstValidInstance;
@@ -200,6 +200,11 @@ public final class PipesAndTimers implements EntityFeature {
         }
     }
 
+    /** Thread safe. */
+    int currentInstance() {
+        return currentInstance;
+    }
+
     boolean isObsolete(int instance, boolean isForParkedRequest) {
         return instance < firstValidInstance || (isForParkedRequest && instance < firstValidParkedInstance);
     }
@@ -262,6 +267,7 @@ public final class PipesAndTimers implements EntityFeature {
     }
 
     @Override
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the entity's thread writes.
     public boolean close() {
         if (timers != null) {
             timers.cancelAll();
