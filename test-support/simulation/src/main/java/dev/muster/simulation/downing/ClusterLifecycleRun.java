@@ -55,6 +55,7 @@ public final class ClusterLifecycleRun {
     }
 
     private final DowningWorld world;
+    private final int contactPointCount;
 
     private ClusterLifecycleRun(
             long seed, StoreMode storeMode, Set<FormationRule> disabledFormationRules, Set<DowningRule> disabledRules) {
@@ -82,7 +83,7 @@ public final class ClusterLifecycleRun {
                 CHAOS_NANOS);
         NodeTable nodeTable = new NodeTable(nodes, 1);
         int initialNodes = Math.max(1, nodes - lateNodes);
-        int contactPointCount = isSeedCutOff ? 1 : random.nextInt(1, initialNodes + 1);
+        this.contactPointCount = isSeedCutOff ? 1 : random.nextInt(1, initialNodes + 1);
         this.world = new DowningWorld(
                 seed,
                 plan,
@@ -148,7 +149,16 @@ public final class ClusterLifecycleRun {
         return run.world.runAndCatchViolation(() -> {
             run.world.runFaultPeriod();
             run.world.startNodesAtFreeAddresses();
-            run.world.runUntilRecovered();
+            if (run.canHaveCluster()) {
+                run.world.runUntilRecovered();
+            }
         });
+    }
+
+    /** A {@link NodeTable} allows few starts per address, so the only nodes that may form a cluster can run out. */
+    private boolean canHaveCluster() {
+        return IntStream.range(0, contactPointCount)
+                        .anyMatch(address -> world.findNodeAt(address).isPresent())
+                || world.runningNodes().stream().anyMatch(node -> node.daemon.isMember());
     }
 }
