@@ -136,9 +136,10 @@
     <muster.test.jit.simulations>-XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000
       -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000 -XX:MaxInlineLevel=4 -XX:FreqInlineSize=80
       -XX:InlineSmallCode=600</muster.test.jit.simulations>
-    <!-- Without C2, the default code cache is so small that the JVM keeps evicting methods and compiling them again. -->
+    <!-- Without C2, the default code cache is so small that the JVM keeps evicting methods and compiling them again.
+         Tests that measure the heap need a full collection to leave no dead objects. -->
     <muster.test.jvm>${muster.test.jit} -XX:ReservedCodeCacheSize=400m -XX:-UseCodeCacheFlushing -XX:+UseSerialGC
-      -XX:MetaspaceSize=256m</muster.test.jvm>
+      -XX:MetaspaceSize=256m -XX:MarkSweepDeadRatio=0</muster.test.jvm>
     <!-- JDK 24 and later warn about native access (SQLite, Pekko's buffers) unless it is enabled. JDK 17 rejects
          the flags. -->
     <muster.test.native/>
