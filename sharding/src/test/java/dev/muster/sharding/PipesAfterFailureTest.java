@@ -112,23 +112,23 @@ class PipesAfterFailureTest {
 
         record Run(int job) implements Request<Jobs, Void> {}
 
-        record Done(int job, boolean isValid) implements Request<Jobs, Void> {}
+        record Called(int job, boolean isValid) implements Request<Jobs, Void> {}
 
-        record Touch() implements Request<Jobs, Void> {}
+        record Wake() implements Request<Jobs, Void> {}
 
         private final JobLog log;
 
         Jobs(JobLog log, CompletableFuture<Boolean> firstCall) {
             this.log = log;
-            on(Touch.class, touch -> done());
+            on(Wake.class, touch -> done());
             on(Run.class, run -> {
                 boolean isFirst = log.calls().incrementAndGet() <= COUNT;
                 pipe(
                         isFirst ? firstCall : CompletableFuture.completedFuture(true),
-                        isValid -> new Done(run.job(), isValid));
+                        isValid -> new Called(run.job(), isValid));
                 return done();
             });
-            on(Done.class, call -> {
+            on(Called.class, call -> {
                 if (!call.isValid()) {
                     throw new IllegalStateException("planted");
                 }
@@ -150,9 +150,9 @@ class PipesAfterFailureTest {
 
     /** Starts its next call on each start, unless the previous one is still running. */
     public static final class Resumer extends Entity<Resumer> {
-        record Fail() implements Request<Resumer, Void> {}
+        record Crash() implements Request<Resumer, Void> {}
 
-        record Touch() implements Request<Resumer, Void> {}
+        record Resume() implements Request<Resumer, Void> {}
 
         private final List<CompletableFuture<Integer>> calls;
         private final Queue<Integer> started;
@@ -160,8 +160,8 @@ class PipesAfterFailureTest {
         Resumer(List<CompletableFuture<Integer>> calls, Queue<Integer> started) {
             this.calls = calls;
             this.started = started;
-            on(Touch.class, touch -> done());
-            on(Fail.class, fail -> {
+            on(Resume.class, touch -> done());
+            on(Crash.class, fail -> {
                 throw new IllegalStateException("planted");
             });
         }
@@ -171,14 +171,14 @@ class PipesAfterFailureTest {
             int next = started.size();
             if (next == 0 || calls.get(next - 1).isDone()) {
                 started.add(next);
-                pipe(calls.get(next), value -> new Touch());
+                pipe(calls.get(next), value -> new Resume());
             }
         }
     }
 
     /** Subscribes to a source whose thread sends it a result at once. */
     public static final class Listener extends Entity<Listener> {
-        record Fail() implements Request<Listener, Void> {}
+        record Restart() implements Request<Listener, Void> {}
 
         record Received(int start) implements Request<Listener, Void> {}
 
@@ -186,7 +186,7 @@ class PipesAfterFailureTest {
 
         Listener(AtomicInteger starts, Queue<Integer> results) {
             this.starts = starts;
-            on(Fail.class, fail -> {
+            on(Restart.class, fail -> {
                 throw new IllegalStateException("planted");
             });
             on(Received.class, received -> {
@@ -201,8 +201,8 @@ class PipesAfterFailureTest {
             int start = starts.incrementAndGet();
             Runnable source = () -> {
                 if (start == 1) {
-                    self.tell(new Fail());
-                    self.tell(new Fail());
+                    self.tell(new Restart());
+                    self.tell(new Restart());
                 }
                 self.tell(new Received(start));
             };
@@ -310,8 +310,8 @@ class PipesAfterFailureTest {
         EntityRef<Resumer> resumer = start(
                         new EntityType<>(Resumer.class, () -> new Resumer(calls, results), TestNode.PATIENT))
                 .entity(Resumer.class, "a");
-        assertThatThrownBy(() -> resumer.await(new Resumer.Fail())).isInstanceOf(EntityFailed.class);
-        resumer.await(new Resumer.Touch());
+        assertThatThrownBy(() -> resumer.await(new Resumer.Crash())).isInstanceOf(EntityFailed.class);
+        resumer.await(new Resumer.Resume());
 
         calls.get(0).completeExceptionally(new IOException("down"));
 
@@ -332,7 +332,7 @@ class PipesAfterFailureTest {
         JobLog log = new JobLog(new AtomicInteger(), new AtomicInteger(), ConcurrentHashMap.newKeySet());
         start(new EntityType<>(Jobs.class, () -> new Jobs(log, firstCall), TestNode.PATIENT))
                 .entity(Jobs.class, "a")
-                .tell(new Jobs.Touch());
+                .tell(new Jobs.Wake());
         patiently().until(() -> log.finished().size() == Jobs.COUNT);
         return log;
     }
