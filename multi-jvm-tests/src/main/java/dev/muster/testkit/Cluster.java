@@ -268,7 +268,7 @@ public final class Cluster implements AutoCloseable {
      */
     public void recover() {
         faults.activeHandles().forEach(FaultInForce::heal);
-        nodeFaults.await(PATIENCE);
+        nodeFaults.await();
         new ClusterRecovery(this).run();
     }
 

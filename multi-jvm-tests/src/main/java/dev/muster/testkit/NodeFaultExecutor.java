@@ -83,11 +83,12 @@ final class NodeFaultExecutor implements AutoCloseable {
     }
 
     /**
-     * Waits until all scheduled tasks have finished.
+     * Waits until all scheduled tasks have finished. The timeout outlasts a restarted node's attempt to join.
      *
      * @throws RuntimeException the failure of one of the tasks
      */
-    void await(Duration timeout) {
+    void await() {
+        Duration timeout = Cluster.PATIENCE;
         CompletableFuture<Void> all;
         synchronized (this) {
             all = CompletableFuture.allOf(queues.values().toArray(CompletableFuture[]::new));

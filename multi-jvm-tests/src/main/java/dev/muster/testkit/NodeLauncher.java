@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * safe.
  */
 final class NodeLauncher {
-    /** Generous, because JVMs that start together compete for few processors. */
+    /**
+     * Generous, because JVMs that start together compete for few processors. It must stay below
+     * {@link Cluster#PATIENCE}, for which a fault plan waits for its restarts.
+     */
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * thread safe.
  */
 public final class PlanRun implements AutoCloseable {
-    /** The time allowed beyond the end of the plan. A node that cannot join times out within a minute. */
+    /** The time allowed for executing the steps, beyond the end of the plan. */
     private static final Duration GRACE = Duration.ofSeconds(90);
 
     private final FaultPlan plan;
@@ -57,10 +57,12 @@ public final class PlanRun implements AutoCloseable {
 
     /**
      * Waits until all faults with a duration have ended and the nodes that the plan crashed have been restarted. A node
-     * that could not join because of other faults stays down; use {@link Cluster#recover} to restart it.
+     * that cannot join because of other faults gives up after two minutes and stays down; use {@link Cluster#recover} to
+     * restart it.
      *
      * @throws RuntimeException if a fault could not be started or ended
-     * @throws AssertionError if the plan overruns by more than 90 seconds
+     * @throws AssertionError if the plan overruns by more than 90 seconds, or its restarts then take longer than
+     *     {@link Cluster#PATIENCE}
      */
     public void await() {
         awaitPlanThread();
@@ -82,7 +84,7 @@ public final class PlanRun implements AutoCloseable {
     }
 
     private void awaitNodeFaults() {
-        nodeFaults.await(GRACE);
+        nodeFaults.await();
         synchronized (this) {
             if (!failures.isEmpty()) {
                 throw failures.get(0);
