@@ -295,19 +295,26 @@ public record PNCounter(Shard shard, DotStore writes) {
                 : shard.written(replica, writes.key(), compacted.encode(), own.dots);
     }
 
+    /** Copies no marker from the resets of others, because a member that lacks such a reset would apply it early. */
     private Delta dropObsoleteMarkers(long replica, DecodedWrites confirmed) {
         DecodedWrites decoded = new DecodedWrites();
-        CausalContext own = decoded.dotsOfResets(write -> write.replica() == replica);
-        SortedMap<Long, Marker> needed = new TreeMap<>(decoded.resets);
-        needed.entrySet()
-                .removeIf(seen -> seen.getValue().equals(confirmed.resets.get(seen.getKey()))
-                        && !confirmed.isMarkerNeeded(seen.getKey(), seen.getValue())
-                        && !decoded.isMarkerNeeded(seen.getKey(), seen.getValue())
-                        && shard.context()
-                                .contains(new Dot(seen.getKey(), seen.getValue().sequence())));
-        return own.isEmpty() || needed.equals(decoded.resets)
+        SortedMap<Long, Marker> own = decoded.markersWrittenBy(replica);
+        SortedMap<Long, Marker> needed = new TreeMap<>(own);
+        decoded.resets.forEach((writer, seen) -> {
+            if (seen.equals(confirmed.resets.get(writer))
+                    && !confirmed.isMarkerNeeded(writer, seen)
+                    && !decoded.isMarkerNeeded(writer, seen)
+                    && shard.context().contains(new Dot(writer, seen.sequence()))) {
+                needed.remove(writer);
+            }
+        });
+        return needed.equals(own)
                 ? Delta.EMPTY
-                : shard.written(replica, writes.key(), new Reset(needed).encode(), own);
+                : shard.written(
+                        replica,
+                        writes.key(),
+                        new Reset(needed).encode(),
+                        decoded.dotsOfResets(write -> write.replica() == replica));
     }
 
     private Delta compactTotal(long replica) {
@@ -429,6 +436,16 @@ public record PNCounter(Shard shard, DotStore writes) {
                     || counts.values().stream()
                             .flatMap(other -> other.total.takeovers().stream())
                             .anyMatch(takeover -> takeover.replica() == replica);
+        }
+
+        SortedMap<Long, Marker> markersWrittenBy(long replica) {
+            SortedMap<Long, Marker> markers = new TreeMap<>();
+            for (Write write : resetWrites) {
+                if (write.replica() == replica && CounterContent.decode(write.content()) instanceof Reset reset) {
+                    reset.observed().forEach((writer, marker) -> markers.merge(writer, marker, Marker::latest));
+                }
+            }
+            return markers;
         }
 
         CausalContext dotsOfResets(Predicate<Write> filter) {
