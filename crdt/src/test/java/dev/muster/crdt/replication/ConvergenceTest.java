@@ -34,6 +34,12 @@ class ConvergenceTest {
         }
     }
 
+    /**
+     * Of the first 4,000 seeds, 2203 and 3144 fail because the operation log does not record takeovers. A replica takes
+     * over a departed total, deletes the counter and adds to it again. A node that receives the addition before the
+     * deletion drops the replica's old total, including the part that was taken over, while the log expects that part
+     * until the deletion arrives. Only deleted amounts are affected, and the replicas converge.
+     */
     @Test
     @Tag("slow")
     void replicas_converge_while_nodes_crash_restart_and_join() {

@@ -107,8 +107,9 @@ final class ReplicationSchedule {
         cluster.network().heal();
         cluster.faults(LinkFaults.harsh());
         cluster.runFor(20 * SECOND);
-        // Occasionally a node is still discarding data that it had retained for others.
-        for (int second = 0; second < 40 && !isEverythingAcknowledged(); second++) {
+        // Occasionally a node is still discarding data that it had retained for others, or anti-entropy is still
+        // repairing a shard because its messages were lost.
+        for (int second = 0; second < 40 && !(isEverythingAcknowledged() && cluster.areEqual()); second++) {
             cluster.runFor(SECOND);
         }
         assertThat(isEverythingAcknowledged()).as("acknowledged, seed %d", seed).isTrue();
