@@ -7,6 +7,7 @@ import dev.muster.runtime.generator.BudgetPath;
 import dev.muster.runtime.generator.ownership.GeneratedOwnership;
 import dev.muster.runtime.generator.ownership.OwnershipPath;
 import dev.muster.runtime.generator.ownership.PlantedFault;
+import dev.muster.sharding.InjectedFault;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -18,8 +19,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Checks for stale reads and overlapping lock holders; the package {@code generator.ownership} describes how. */
 @Tag("extended")
 class GeneratedOwnershipTest {
-    private static final SeedSearch SEARCH =
-            new SeedSearch(GeneratedOwnership::new, List.of(OwnershipPath.values(), BudgetPath.values()));
+    /** The workloads have no outbox messages, workflows or consumers. */
+    private static final SeedSearch SEARCH = new SeedSearch(
+            GeneratedOwnership::new,
+            List.of(OwnershipPath.values(), BudgetPath.values()),
+            InjectedFault.REDELIVERY,
+            InjectedFault.LOST_CALL_RESULT);
 
     @Test
     void a_few_generated_workloads_see_one_owner() {

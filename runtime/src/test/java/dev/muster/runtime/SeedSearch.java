@@ -23,10 +23,16 @@ final class SeedSearch {
 
     private final LongFunction<GeneratedScenario> generator;
     private final List<Enum<?>[]> expectedCoverage;
+    private final List<InjectedFault> inapplicableFaults;
 
-    SeedSearch(LongFunction<GeneratedScenario> generator, List<Enum<?>[]> expectedCoverage) {
+    /** Creates a search that must meet every fault, except those that strike only features which the generator lacks. */
+    SeedSearch(
+            LongFunction<GeneratedScenario> generator,
+            List<Enum<?>[]> expectedCoverage,
+            InjectedFault... inapplicableFaults) {
         this.generator = generator;
         this.expectedCoverage = expectedCoverage;
+        this.inapplicableFaults = List.of(inapplicableFaults);
     }
 
     /**
@@ -55,6 +61,7 @@ final class SeedSearch {
         Stream.concat(expectedCoverage.stream(), Stream.<Enum<?>[]>of(InjectedFault.values()))
                 .flatMap(Arrays::stream)
                 .forEach(item -> coverage.put(item, 0L));
+        inapplicableFaults.forEach(coverage::remove);
         List<String> problems = new ArrayList<>();
         long startNanos = System.nanoTime();
         int count = 0;

@@ -404,7 +404,7 @@ final class Workload {
     private void requireRead(Address address) {
         Duration blockedBefore = model.blockedTime();
         try {
-            app.await(send(model.newInput(Channel.ASK, address, Action.READ, null)));
+            readWithOneRetryIfShed(address);
         } catch (CompletionException failure) {
             model.require(
                     !model.blockedTime().equals(blockedBefore)
@@ -412,6 +412,19 @@ final class Workload {
                     "An entity must answer when there are no faults",
                     address,
                     failure.getCause());
+        }
+    }
+
+    /** A single message that is being delivered can fill a tiny budget, but must not do so for long. */
+    private void readWithOneRetryIfShed(Address address) {
+        try {
+            app.await(send(model.newInput(Channel.ASK, address, Action.READ, null)));
+        } catch (CompletionException failure) {
+            if (!releases.budget().explains(failure.getCause())) {
+                throw failure;
+            }
+            app.advance(Duration.ofSeconds(1));
+            app.await(send(model.newInput(Channel.ASK, address, Action.READ, null)));
         }
     }
 
