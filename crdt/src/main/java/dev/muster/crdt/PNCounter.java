@@ -17,6 +17,7 @@ import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -255,13 +256,23 @@ public record PNCounter(Shard shard, DotStore writes) {
 
     /**
      * Returns the delta with which {@code replica} garbage collects the reset and takeover metadata that it kept for
-     * in-flight writes. Call this method only after all members have observed the {@link #unsettled} dots and this
+     * in-flight writes. Call this method only after all members have observed the writes of this view and this
      * shard contains everything that they had written by then.
      */
     public Delta settled(long replica) {
+        return settled(replica, this);
+    }
+
+    /**
+     * Like {@link #settled(long)}, if the members have observed only the {@link #unsettled} dots and the writes of an
+     * earlier view. A marker that the earlier view needs stays, because a member may still have that view's totals.
+     */
+    @Internal
+    public Delta settled(long replica, PNCounter earlier) {
+        DecodedWrites confirmed = earlier.new DecodedWrites();
         return shard.together(List.of(
                 current -> in(current, writes.key()).compactTotal(replica),
-                current -> in(current, writes.key()).compactResets(replica)));
+                current -> in(current, writes.key()).compactResets(replica, confirmed)));
     }
 
     /**
@@ -300,14 +311,9 @@ public record PNCounter(Shard shard, DotStore writes) {
         DecodedWrites decoded = new DecodedWrites();
         SortedMap<Long, Marker> own = decoded.markersWrittenBy(replica);
         SortedMap<Long, Marker> needed = new TreeMap<>(own);
-        decoded.resets.forEach((writer, seen) -> {
-            if (seen.equals(confirmed.resets.get(writer))
-                    && !confirmed.isMarkerNeeded(writer, seen)
-                    && !decoded.isMarkerNeeded(writer, seen)
-                    && shard.context().contains(new Dot(writer, seen.sequence()))) {
-                needed.remove(writer);
-            }
-        });
+        needed.keySet()
+                .removeIf(writer -> decoded.isMarkerObsolete(writer, confirmed)
+                        && shard.context().contains(decoded.markedDot(writer)));
         return needed.equals(own)
                 ? Delta.EMPTY
                 : shard.written(
@@ -324,24 +330,25 @@ public record PNCounter(Shard shard, DotStore writes) {
                 : shard.written(replica, writes.key(), own.withResetsApplied().encode(), own.dots);
     }
 
-    private Delta compactResets(long replica) {
+    private Delta compactResets(long replica, DecodedWrites confirmed) {
         DecodedWrites decoded = new DecodedWrites();
-        CausalContext own = decoded.dotsOfResets(write -> write.replica() == replica);
-        SortedMap<Long, Marker> needed = new TreeMap<>(decoded.resets);
-        needed.entrySet().removeIf(seen -> !decoded.isMarkerNeeded(seen.getKey(), seen.getValue()));
-        if (own.isEmpty() || needed.equals(decoded.resets)) {
+        CausalContext ownDots = decoded.dotsOfResets(write -> write.replica() == replica);
+        SortedMap<Long, Marker> own = decoded.markersWrittenBy(replica);
+        SortedMap<Long, Marker> needed = new TreeMap<>(own);
+        needed.keySet().removeIf(writer -> decoded.isMarkerObsolete(writer, confirmed));
+        if (ownDots.isEmpty() || (!needed.isEmpty() && needed.equals(own))) {
             return Delta.EMPTY;
         }
         // A total that never arrived counts as seen from now on, so that it stays undone if it is handed over later.
-        CausalContext.Builder replaced = new CausalContext.Builder().add(own);
-        decoded.resets.forEach((writer, seen) -> {
-            Dot dot = new Dot(writer, seen.sequence());
+        CausalContext.Builder replaced = new CausalContext.Builder().add(ownDots);
+        for (long writer : own.keySet()) {
+            Dot dot = decoded.markedDot(writer);
             if (!needed.containsKey(writer)
                     && writer != replica
                     && !shard.context().contains(dot)) {
                 replaced.add(dot);
             }
-        });
+        }
         return needed.isEmpty()
                 ? shard.removed(replica, replaced.build())
                 : shard.written(replica, writes.key(), new Reset(needed).encode(), replaced.build());
@@ -425,6 +432,19 @@ public record PNCounter(Shard shard, DotStore writes) {
                         .forEach(takeover -> seen.merge(takeover.replica(), takeover.last(), Marker::latest));
             });
             return seen;
+        }
+
+        /** Returns whether both views have the same latest marker for the replica, and neither needs it. */
+        boolean isMarkerObsolete(long replica, DecodedWrites confirmed) {
+            Marker marker = Objects.requireNonNull(resets.get(replica));
+            return marker.equals(confirmed.resets.get(replica))
+                    && !confirmed.isMarkerNeeded(replica, marker)
+                    && !isMarkerNeeded(replica, marker);
+        }
+
+        /** Returns the dot of the replica's latest total that a reset has observed. */
+        Dot markedDot(long replica) {
+            return new Dot(replica, Objects.requireNonNull(resets.get(replica)).sequence());
         }
 
         /** Returns whether some total still depends on this reset marker for its value. */

@@ -2,6 +2,7 @@ package dev.muster.crdt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
@@ -28,6 +29,36 @@ class CounterCompactionTest {
         assertThat(counter(addedByC, deletedByA, addedByB, compacted).value()).isEqualTo(6);
         assertThat(counter(addedByC, deletedByA, addedByB, compacted, resetByB).value())
                 .isZero();
+    }
+
+    @Test
+    void a_reset_stays_until_the_members_have_the_total_that_includes_it() {
+        Delta addedByC = counter().totalled(C, 1000);
+        Delta takenOverByB = counter(addedByC).retired(B, CausalContext.of(C, 1, 1));
+        Delta resetByA = counter(addedByC, takenOverByB).reset(A);
+        PNCounter confirmed = counter(addedByC, takenOverByB, resetByA);
+        Delta foldedByB = confirmed.settled(B);
+        PNCounter folded = counter(addedByC, takenOverByB, resetByA, foldedByB);
+
+        Delta early = folded.settled(A, confirmed);
+        Delta late = folded.settled(A, folded);
+
+        assertThat(counter(addedByC, takenOverByB, resetByA, early).value()).isZero();
+        PNCounter collected = counter(addedByC, takenOverByB, resetByA, foldedByB, late);
+        assertThat(collected.value()).isZero();
+        assertThat(collected.unsettled(A).isEmpty()).isTrue();
+    }
+
+    @Test
+    void a_deletion_whose_markers_were_all_dropped_leaves_no_write() {
+        Delta added = counter().totalled(B, 5);
+        Delta deleted = counter(added).deleted(A);
+        Delta emptied = counter(added, deleted).settledAsOf(A, counter(added, deleted));
+
+        Delta collected = counter(added, deleted, emptied).settled(A);
+
+        assertThat(counter(added, deleted, emptied, collected).writes().isEmpty())
+                .isTrue();
     }
 
     private static PNCounter counter(Delta... received) {

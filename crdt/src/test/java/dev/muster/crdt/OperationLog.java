@@ -157,8 +157,8 @@ public final class OperationLog {
     }
 
     /**
-     * An addition to a deleted counter starts a new total and undoes the replica's previous total, including the totals
-     * it had taken over.
+     * An addition to a deleted counter starts a new total and undoes the replica's previous total. The log does not know which
+     * totals that one had taken over.
      */
     private Set<Dot> undoneByCounting(PNCounter counter, long replica, boolean isAddition, CausalContext replaced) {
         Set<Dot> undone = additions(counter.shard().context());

@@ -186,17 +186,18 @@ final class CrdtGarbageCollector {
 
     private Delta compact(Shard shard, Key key) {
         PNCounter counter = PNCounter.in(shard, key);
-        if (isConfirmed(key, counter.unsettled(self.uid()))) {
+        boolean isMetadataConfirmed = isConfirmed(key, counter.unsettled(self.uid()));
+        if (isMetadataConfirmed && counter.settled(self.uid()).isEmpty()) {
             unsettledCounters.remove(key);
             compactionTargets.remove(key);
-            return counter.settled(self.uid());
+            return Delta.EMPTY;
         }
         PNCounter target = new PNCounter(shard, compactionTargets.computeIfAbsent(key, shard::key));
         if (!isConfirmed(key, target.writes().dots())) {
             return Delta.EMPTY;
         }
         compactionTargets.put(key, counter.writes());
-        return counter.settledAsOf(self.uid(), target);
+        return isMetadataConfirmed ? counter.settled(self.uid(), target) : counter.settledAsOf(self.uid(), target);
     }
 
     /** A deletion that the log lacks must keep its record too, because only that can be handed over. */

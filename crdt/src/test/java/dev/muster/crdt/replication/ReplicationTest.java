@@ -261,6 +261,54 @@ class ReplicationTest {
         assertThat(counter.unsettled(first.id.uid()).isEmpty()).isTrue();
     }
 
+    /** The joiner delays the collection of the takeover, so that the reset comes in between. */
+    @Test
+    void a_reset_stays_in_effect_on_a_node_that_misses_the_compaction_of_a_takeover() {
+        Key clicks = Handles.counter("clicks");
+        for (int millis = 50; millis < 1050; millis += 25) {
+            SimulatedCluster cluster = new SimulatedCluster(millis, CrdtSettings.lan(), 0);
+            cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI / 2, 2 * MILLI)));
+            SimulatedCluster.Node taker = cluster.start(1);
+            CrdtStore resetting = cluster.start(2).store;
+            CrdtStore departing = cluster.start(3).store;
+            cluster.runFor(8 * SECOND);
+            departing.counterSlot(clicks).add(1000);
+            cluster.runFor(2 * SECOND);
+            cluster.crash(3);
+            runUntilTakeoverIs(true, cluster, taker, clicks);
+            SimulatedCluster.Node joiner = cluster.start(0);
+            cluster.runFor(millis * MILLI);
+            resetting.resetCounter(resetting.counterSlot(clicks));
+            runUntilTakeoverIs(false, cluster, taker, clicks);
+
+            cluster.network().partition(List.of(taker.id.address()), List.of(joiner.id.address()));
+
+            boolean hasSeenReset = false;
+            for (int step = 0; step < 500; step++) {
+                long value = joiner.store.counterSlot(clicks).value();
+                assertThat(hasSeenReset && value != 0)
+                        .as("undone after %d ms", millis)
+                        .isFalse();
+                hasSeenReset |= value == 0;
+                cluster.runFor(10 * MILLI);
+            }
+            assertThat(hasSeenReset).isTrue();
+        }
+    }
+
+    private static void runUntilTakeoverIs(
+            boolean isPresent, SimulatedCluster cluster, SimulatedCluster.Node node, Key key) {
+        for (int step = 0;
+                PNCounter.in(node.store.shard(key.shard()), key)
+                                .unsettled(node.id.uid())
+                                .isEmpty()
+                        == isPresent;
+                step++) {
+            assertThat(step).isLessThan(30_000);
+            cluster.runFor(MILLI);
+        }
+    }
+
     @Test
     void departed_nodes_leave_no_trace_in_a_counter_that_is_reset_without_a_pause() {
         SimulatedCluster cluster = new SimulatedCluster(1, CrdtSettings.lan(), 3);
