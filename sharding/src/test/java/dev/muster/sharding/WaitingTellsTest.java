@@ -70,6 +70,9 @@ class WaitingTellsTest {
 
         record AddAfterCall(int number) implements Request<Tape, Void> {}
 
+        /** Is rejected unless it runs after the next number. */
+        record AddIfOvertaken(int number) implements Request<Tape, Void> {}
+
         record Get() implements Request<Tape, List<Integer>> {}
 
         Tape() {
@@ -89,6 +92,11 @@ class WaitingTellsTest {
                 pipe(CompletableFuture.completedFuture("called"), result -> new Get());
                 return persist(new Added(add.number())).thenDone();
             });
+            on(
+                    AddIfOvertaken.class,
+                    add -> state().contains(add.number() + 1)
+                            ? persist(new Added(add.number())).thenDone()
+                            : reject("not overtaken"));
             on(Get.class, get -> reply(state()));
         }
 
@@ -170,6 +178,27 @@ class WaitingTellsTest {
                     .isSorted()
                     .doesNotHaveDuplicates()
                     .hasSizeGreaterThanOrEqualTo(40 - (int) dropped());
+        }
+    }
+
+    @Test
+    void a_tell_that_writes_nothing_is_not_overtaken_by_a_group_whose_outcome_is_unknown() {
+        for (int seed = 1; seed <= 10; seed++) {
+            start(EntitySettings.defaults().withGroupCommit(), seed);
+            app.injectFaults(InjectedFault.UNKNOWN_WRITE_OUTCOME);
+
+            for (int number = 0; number < 100; number++) {
+                tape.tell(number % 5 == 3 ? new Tape.AddIfOvertaken(number) : new Tape.Add(number));
+                if (number % 5 == 4) {
+                    app.advance(Duration.ofSeconds(11));
+                }
+            }
+            app.settle();
+
+            assertThat(tape.await(new Tape.Get()))
+                    .as("seed %d", seed)
+                    .isNotEmpty()
+                    .isSorted();
         }
     }
 

@@ -184,8 +184,10 @@ final class Commit {
             instance.getOrCreateTracker().clearCurrentInput();
         }
         // The next handler must follow an action, which may use the entity's fields, and the restart after a failure.
+        // A tell without a write runs again if the commit fails, so no later write, which may be stored, can join it.
         boolean mustBeLast = result.reply() instanceof BehaviorOutput.Fail
-                || !result.actions().isEmpty();
+                || !result.actions().isEmpty()
+                || (write == null && turn.delivery().isTell());
         if (mustBeLast || mailbox.needs(Need.END_OF_GROUP) || members.size() >= MAX_MEMBERS || bytes >= MAX_BYTES) {
             state = State.FULL;
         }
