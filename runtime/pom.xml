@@ -144,6 +144,13 @@
   </dependencies>
 
   <profiles>
+    <!-- The long searches of generated applications take half the time with the C2 compiler. -->
+    <profile>
+      <id>chaos</id>
+      <properties>
+        <muster.test.jit>-XX:+TieredCompilation</muster.test.jit>
+      </properties>
+    </profile>
     <!-- A build that skips tests, such as the demo's, does not have to build this module. -->
     <profile>
       <id>with-tests</id>

@@ -68,8 +68,10 @@ final class Input {
 
     /** Whether the caller received a failure which promises that the request has no effect. */
     boolean isRefused;
-    /** Whether the caller was refused because a tiny memory budget had no room. */
+    /** Whether the caller was refused because a tiny memory budget had no room, or slow handlers made it late. */
     boolean isShed;
+
+    boolean hasTimedOut;
 
     Instant due = Instant.MIN;
     String reminderName = "";

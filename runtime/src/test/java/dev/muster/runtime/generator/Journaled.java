@@ -36,11 +36,20 @@ final class Journaled extends EventSourcedEntity<Journaled, Ledger, Mark> {
         }
     }
 
+    /** A query that checks the entity. It needs its own class, because a full outbox blocks requests by their class. */
+    public record Read(int input) implements Request<Journaled, Integer>, Interpreter.InputRequest {
+        @Override
+        public String toString() {
+            return "input " + input;
+        }
+    }
+
     Journaled(Model model, WorkflowModel workflows, int version) {
         super(new Ledger(new ArrayList<>()));
         interpreter = new Interpreter(model, workflows, new Access());
         on(Run.class, interpreter::onRequest);
         on(Call.class, interpreter::onRequest);
+        on(Read.class, interpreter::onRequest);
 
         onReply(Journaled.Call.class, interpreter::onReply);
         onReply(Stateful.Call.class, interpreter::onReply);

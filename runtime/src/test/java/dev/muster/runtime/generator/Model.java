@@ -578,7 +578,7 @@ final class Model {
             boolean wasSent = cause == null || cause.isCommitted || !cause.changesState();
             boolean wasErased = (cause == null ? 0 : cause.generation) < entity(input.target).generation;
             boolean mustArrive = switch (input.channel) {
-                case ASK, TELL -> wasSent && !input.isShed && !mayHaveExpired(input);
+                case ASK, TELL -> wasSent && !input.isShed && !mayHaveExpired(input) && !mayBeDroppedAsLate(input);
                 case PIPE -> wasSent && !wasErased;
                 case TIMER -> wasSent && !wasErased && !mayEvict;
                 default -> false;
@@ -590,6 +590,12 @@ final class Model {
                     "Nothing may be lost when nothing fails",
                     input);
         }
+    }
+
+    /** A type counts as overloaded once eight asks have expired in its queues, and then drops the expired ones. */
+    private boolean mayBeDroppedAsLate(Input input) {
+        return input.hasTimedOut
+                && inputs.stream().filter(other -> other.hasTimedOut).count() > 8;
     }
 
     /** A request that is queued behind an erasure expires if the erasure has to wait for a slow receiver. */

@@ -35,11 +35,20 @@ final class Stateful extends DurableEntity<Stateful, Ledger> {
         }
     }
 
+    /** A query that checks the entity. It needs its own class, because a full outbox blocks requests by their class. */
+    public record Read(int input) implements Request<Stateful, Integer>, Interpreter.InputRequest {
+        @Override
+        public String toString() {
+            return "input " + input;
+        }
+    }
+
     Stateful(Model model, WorkflowModel workflows) {
         super(new Ledger(new ArrayList<>()));
         interpreter = new Interpreter(model, workflows, new Access());
         on(Run.class, interpreter::onRequest);
         on(Call.class, interpreter::onRequest);
+        on(Read.class, interpreter::onRequest);
 
         onReply(Journaled.Call.class, interpreter::onReply);
         onReply(Stateful.Call.class, interpreter::onReply);

@@ -294,6 +294,7 @@ final class Workload {
                     input);
         } else if (failure instanceof AskTimeout) {
             model.count(RarePath.ASK_TIMED_OUT);
+            input.hasTimedOut = true;
         } else if (failure instanceof WriteFailed) {
             model.count(RarePath.WRITE_FAILED);
             model.countIf(input.attempts.stream().anyMatch(Attempt::isGrouped), RarePath.GROUP_WRITE_FAILED);
@@ -304,7 +305,10 @@ final class Workload {
     }
 
     private void onRefusal(Input input, Throwable failure) {
-        input.isShed = releases.budget().explains(failure);
+        boolean isLate = failure instanceof Overloaded
+                && String.valueOf(failure.getMessage()).contains("is overloaded, and")
+                && !model.blockedTime().isZero();
+        input.isShed = isLate || releases.budget().explains(failure);
         model.onRefusal(input, failure);
     }
 
@@ -418,14 +422,26 @@ final class Workload {
     /** A single message that is being delivered can fill a tiny budget, but must not do so for long. */
     private void readWithOneRetryIfShed(Address address) {
         try {
-            app.await(send(model.newInput(Channel.ASK, address, Action.READ, null)));
+            read(address);
         } catch (CompletionException failure) {
             if (!releases.budget().explains(failure.getCause())) {
                 throw failure;
             }
             app.advance(Duration.ofSeconds(1));
-            app.await(send(model.newInput(Channel.ASK, address, Action.READ, null)));
+            read(address);
         }
+    }
+
+    private void read(Address address) {
+        Input input = model.newInput(Channel.ASK, address, Action.READ, null);
+        app.await(
+                address.isEventSourced()
+                        ? app.entity(Journaled.class, address.id())
+                                .withContext(input.context())
+                                .ask(new Journaled.Read(input.number))
+                        : app.entity(Stateful.class, address.id())
+                                .withContext(input.context())
+                                .ask(new Stateful.Read(input.number)));
     }
 
     private void finishAllWork() {
