@@ -297,7 +297,8 @@ final class Commit {
     }
 
     /**
-     * Returns the turns of a group that cannot have had any effect to the head of the stash, in their order.
+     * Returns the turns of a group that cannot have had any effect to the head of the stash, in their order. An ask
+     * ahead of a write that may be stored is refused instead, because a hand-off would let it run after that write.
      *
      * @param mayBeStored whether the write has reached the store
      * @param failure decides whether the tells that have written return there too
@@ -311,14 +312,19 @@ final class Commit {
             putBack(tail);
         }
         List<Turn> failed = new ArrayList<>();
+        boolean mayBeOvertaken = false;
         for (int index = members.size() - 1; index >= 0; index--) {
             Member member = members.get(index);
             boolean hasFailed = member.result() == null || (mayBeStored && member.isWrite());
             if (hasFailed && !(member.turn() instanceof RequestTurn request && tryRepeat(request, failure))) {
                 failed.add(0, member.turn());
+            } else if (mayBeOvertaken && !member.isWrite()) {
+                member.turn().endObservation(Result.REFUSED, null);
+                member.turn().onStopped();
             } else {
                 putBack(member.turn());
             }
+            mayBeOvertaken |= mayBeStored && member.isWrite();
         }
         return failed;
     }

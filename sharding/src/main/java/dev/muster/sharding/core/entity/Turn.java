@@ -215,7 +215,7 @@ public class Turn {
         return instance.behavior().hasPendingWrite();
     }
 
-    /** Is called when the instance stops while the turn is waiting for the revival. */
+    /** Is called when the instance stops before the turn has had any effect, and cannot be repeated. */
     void onStopped() {
         instance.mailbox().entities().counters().undeliveredRequests.increment();
     }
