@@ -71,7 +71,7 @@ final class Input {
     /** Whether the caller was refused because a tiny memory budget had no room, or slow handlers made it late. */
     boolean isShed;
 
-    boolean hasTimedOut;
+    boolean hasTimedOutBehindSlowHandler;
 
     Instant due = Instant.MIN;
     String reminderName = "";

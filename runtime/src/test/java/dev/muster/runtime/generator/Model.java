@@ -43,6 +43,7 @@ final class Model {
     private int activationPipesLeft = 8;
     private boolean isAnyHandlerBlocked;
     private Duration blockedTime = Duration.ZERO;
+    private Instant blockedUntil = Instant.MIN;
 
     Model(Set<Feature> features) {
         this.features = features;
@@ -68,6 +69,7 @@ final class Model {
         }
         countIf(attempt.isDoomed(), RarePath.SLOW_HANDLER_THREW);
         blockedTime = blockedTime.plus(duration);
+        blockedUntil = now().plus(duration);
         CompletableFuture<Boolean> end = cluster.scheduler().newFuture();
         cluster.scheduler().runAfter(duration.toNanos(), () -> end.complete(true));
         isAnyHandlerBlocked = true;
@@ -76,6 +78,11 @@ final class Model {
         } finally {
             isAnyHandlerBlocked = false;
         }
+    }
+
+    /** Returns whether a slow handler may have caused an overload that has not ended yet. */
+    boolean hasBlockedRecently() {
+        return blockedUntil.isAfter(now().minus(Duration.ofMinutes(1)));
     }
 
     /** Returns for how long all handlers together have blocked. */
@@ -594,8 +601,11 @@ final class Model {
 
     /** A type counts as overloaded once eight asks have expired in its queues, and then drops the expired ones. */
     private boolean mayBeDroppedAsLate(Input input) {
-        return input.hasTimedOut
-                && inputs.stream().filter(other -> other.hasTimedOut).count() > 8;
+        return input.hasTimedOutBehindSlowHandler
+                && inputs.stream()
+                                .filter(other -> other.hasTimedOutBehindSlowHandler)
+                                .count()
+                        > 8;
     }
 
     /** A request that is queued behind an erasure expires if the erasure has to wait for a slow receiver. */

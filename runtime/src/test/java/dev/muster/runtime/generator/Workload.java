@@ -294,7 +294,7 @@ final class Workload {
                     input);
         } else if (failure instanceof AskTimeout) {
             model.count(RarePath.ASK_TIMED_OUT);
-            input.hasTimedOut = true;
+            input.hasTimedOutBehindSlowHandler = model.hasBlockedRecently();
         } else if (failure instanceof WriteFailed) {
             model.count(RarePath.WRITE_FAILED);
             model.countIf(input.attempts.stream().anyMatch(Attempt::isGrouped), RarePath.GROUP_WRITE_FAILED);
@@ -307,7 +307,7 @@ final class Workload {
     private void onRefusal(Input input, Throwable failure) {
         boolean isLate = failure instanceof Overloaded
                 && String.valueOf(failure.getMessage()).contains("is overloaded, and")
-                && !model.blockedTime().isZero();
+                && model.hasBlockedRecently();
         input.isShed = isLate || releases.budget().explains(failure);
         model.onRefusal(input, failure);
     }
