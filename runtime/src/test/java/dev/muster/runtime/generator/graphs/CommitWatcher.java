@@ -196,11 +196,14 @@ final class CommitWatcher {
     private void requireBoundedSize(Run run) {
         List<Step> steps = run.graph.steps();
         WorkflowState<?> state = run.state;
+        // One for each of the three shared types, and a further one for each waiting step.
+        long maxEarlySignals =
+                3 + steps.stream().filter(step -> !step.signals.isEmpty()).count();
         ledger.require(
                 state.progress().done().size() <= steps.size() + 1
                         && state.progress().early().size() <= steps.size()
                         && state.flowOrEmpty().passes().size() <= steps.size() + 1
-                        && state.flowOrEmpty().earlySignals().size() <= 3
+                        && state.flowOrEmpty().earlySignals().size() <= maxEarlySignals
                         && state.flowOrEmpty().fanOuts().size() <= steps.size()
                         && state.historyOrEmpty().entries().size() <= 20,
                 "A loop must run in constant space",
