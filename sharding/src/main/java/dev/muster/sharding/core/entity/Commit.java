@@ -298,7 +298,8 @@ final class Commit {
 
     /**
      * Returns the turns of a group that cannot have had any effect to the head of the stash, in their order. An ask
-     * ahead of a write that may be stored is refused instead, because a hand-off would let it run after that write.
+     * ahead of a failed write is refused instead, because that write may be stored, and a hand-off would let the ask run
+     * after it.
      *
      * @param mayBeStored whether the write has reached the store
      * @param failure decides whether the tells that have written return there too
@@ -312,6 +313,7 @@ final class Commit {
             putBack(tail);
         }
         List<Turn> failed = new ArrayList<>();
+        List<Turn> refused = new ArrayList<>();
         boolean mayBeOvertaken = false;
         for (int index = members.size() - 1; index >= 0; index--) {
             Member member = members.get(index);
@@ -319,12 +321,15 @@ final class Commit {
             if (hasFailed && !(member.turn() instanceof RequestTurn request && tryRepeat(request, failure))) {
                 failed.add(0, member.turn());
             } else if (mayBeOvertaken && !member.isWrite()) {
-                member.turn().endObservation(Result.REFUSED, null);
-                member.turn().onStopped();
+                refused.add(0, member.turn());
             } else {
                 putBack(member.turn());
             }
             mayBeOvertaken |= mayBeStored && member.isWrite();
+        }
+        for (Turn turn : refused) {
+            turn.endObservation(Result.REFUSED, null);
+            turn.onStopped();
         }
         return failed;
     }

@@ -104,7 +104,12 @@ public final class RequestTurn extends Turn {
 
     @Override
     void onStopped() {
-        instance().mailbox().entities().rejector().rejectStopped(delivery);
+        RequestRejector rejector = instance().mailbox().entities().rejector();
+        if (hasActedOutside) {
+            rejector.rejectStoppedAfterOutsideWork(delivery);
+        } else {
+            rejector.rejectStopped(delivery);
+        }
     }
 
     @Override

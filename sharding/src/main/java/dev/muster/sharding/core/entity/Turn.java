@@ -215,7 +215,7 @@ public class Turn {
         return instance.behavior().hasPendingWrite();
     }
 
-    /** Is called when the instance stops, for a turn that has had no effect and will not run again. */
+    /** Is called when the instance stops, for a turn that has stored nothing and will not run again. */
     void onStopped() {
         instance.mailbox().entities().counters().undeliveredRequests.increment();
     }
