@@ -149,11 +149,16 @@ class EventStreamTest {
             stream.publish("load", i + large);
             assertThat(next(reader, i + "x")).startsWith(i + "x");
         }
+        // The rest of the large event has to be read too, or both clients would stall.
+        stream.publish("load", "last");
+        assertThat(next(reader, "last")).isEqualTo("last");
 
         assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(PATIENCE);
         await().atMost(PATIENCE).until(() -> stream.clients() == 1);
         assertThat(stream.cutOff()).isEqualTo(1);
         await().atMost(PATIENCE).until(() -> stream.dropped() > 0);
+        stream.publish("load", "still connected");
+        assertThat(next(reader, "still")).isEqualTo("still connected");
     }
 
     @Test
