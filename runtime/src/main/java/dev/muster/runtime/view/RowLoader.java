@@ -28,7 +28,7 @@ final class RowLoader<R> {
     /** Restarts whenever the store delivers data, so it detects blocked user code, and not a long history. */
     static final Duration TIME_LIMIT = Duration.ofMinutes(1);
 
-    private static final int MIN_RUNNING_LOADS = 4;
+    static final int MIN_RUNNING_LOADS = 4;
 
     private static final int ENTRY_OVERHEAD_BYTES = 2 << 10;
     private static final int HEAP_BYTES_PER_ENCODED_BYTE = 8;
@@ -60,6 +60,8 @@ final class RowLoader<R> {
     /** A decaying maximum of the heap that one load needs, in bytes; 0 before the first load. */
     @GuardedBy("this")
     private long recentStateBytes;
+
+    private volatile Runnable onLimitRaised = () -> {};
 
     /**
      * The result of a load.
@@ -175,8 +177,22 @@ final class RowLoader<R> {
         return (int) Math.max(MIN_RUNNING_LOADS, Math.min(budget.maxLoads(), fitting));
     }
 
-    private synchronized void onStateRead(long heapBytes) {
-        recentStateBytes = Math.max(Math.min(heapBytes, budget.heapBytes()), recentStateBytes - recentStateBytes / 8);
+    /** Replaces the action that runs, on a load's thread, each time that {@link #maxRunningLoads} has risen. */
+    void whenLimitRises(Runnable action) {
+        onLimitRaised = action;
+    }
+
+    private void onStateRead(long heapBytes) {
+        boolean hasLimitRisen;
+        synchronized (this) {
+            int earlierLimit = maxRunningLoads();
+            recentStateBytes =
+                    Math.max(Math.min(heapBytes, budget.heapBytes()), recentStateBytes - recentStateBytes / 8);
+            hasLimitRisen = maxRunningLoads() > earlierLimit;
+        }
+        if (hasLimitRisen) {
+            onLimitRaised.run();
+        }
     }
 
     /** Drops what is kept about an entity, because it has been erased. */

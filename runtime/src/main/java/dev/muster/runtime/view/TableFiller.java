@@ -157,6 +157,8 @@ final class TableFiller {
         if (!table.progress().isReady()) {
             LOG.info("Building the view [{}]", name.view());
         }
+        // The running loads may all block in the view's function, and then no result would start the next ones.
+        loader.whenLimitRises(() -> after(Duration.ZERO, () -> {}));
         advance();
         return ended;
     }

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.locks.LockSupport;
@@ -52,6 +53,61 @@ class SqliteViewsTest extends NodeViewsContract {
         protected Long apply(Long total, Added added) {
             LockSupport.parkNanos(timeToApply.toNanos());
             return total + 1;
+        }
+    }
+
+    static final class Gated extends EventSourcedEntity<Gated, Long, Gated.Touched> {
+        record Touch() implements Request<Gated, Void> {}
+
+        record Touched() {}
+
+        private final Runnable beforeApply;
+
+        Gated(Runnable beforeApply) {
+            super(0L);
+            this.beforeApply = beforeApply;
+            on(Touch.class, touch -> persist(new Touched()).thenDone());
+        }
+
+        @Override
+        protected Long apply(Long total, Touched touched) {
+            beforeApply.run();
+            return total + 1;
+        }
+    }
+
+    /** A view starts only a few loads until it knows how large the states are. */
+    @Test
+    void more_loads_start_even_if_the_first_ones_all_block_in_the_function() {
+        int entities = 20;
+        try (Node node =
+                builder().entity(Gated.class, () -> new Gated(() -> {})).start()) {
+            IntStream.range(0, entities)
+                    .forEach(n -> node.entity(Gated.class, "gated " + n).await(new Gated.Touch()));
+        }
+        Semaphore reads = new Semaphore(0);
+        Semaphore functions = new Semaphore(0);
+        View<Long> view = View.ofEvents("totals", Gated.class, Long.class, (id, total) -> {
+            functions.acquireUninterruptibly();
+            return Optional.of(total);
+        });
+        try (Node node = builder()
+                .entity(Gated.class, () -> new Gated(reads::acquireUninterruptibly))
+                .view(view)
+                .start()) {
+            try {
+                await().atMost(PATIENCE).until(() -> reads.getQueueLength() == RowLoader.MIN_RUNNING_LOADS);
+                reads.release(1000);
+
+                await().atMost(RowLoader.TIME_LIMIT.dividedBy(2)).until(() -> functions.getQueueLength() == entities);
+            } finally {
+                reads.release(1000);
+                functions.release(1000);
+            }
+
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> get(node.view(view).count()) == entities);
         }
     }
 
