@@ -81,6 +81,8 @@ class SecuredApiTest {
                             "server.ssl.key-store-password=" + STORE_PASSWORD,
                             "server.ssl.trust-store=" + keys.toUri(),
                             "server.ssl.trust-store-password=" + STORE_PASSWORD,
+                            // As the manual requires, because some tests leave in the middle of a request.
+                            "server.tomcat.processor-cache=" + (stack == Stack.REACTIVE ? 0 : 200),
                             "server.tomcat.threads.max=" + SERVER_THREADS,
                             "server.tomcat.threads.min-spare=1",
                             "shop.secured=true",
