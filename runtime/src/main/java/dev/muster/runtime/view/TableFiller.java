@@ -333,6 +333,7 @@ final class TableFiller {
         Load load = ended.isDone() ? null : queue.start(lane, loader.maxRunningLoads());
         if (load == null) {
             slot.release();
+            resume(() -> {}); // A commit may have been waiting for this load.
             return;
         }
         resume(() -> run(

@@ -111,6 +111,32 @@ class SqliteViewsTest extends NodeViewsContract {
         }
     }
 
+    @Test
+    void a_collected_failure_is_committed_although_a_large_state_lowers_the_limit_on_loads() {
+        try (Node node = builder().start()) {
+            for (String id : List.of("a0", "a1", "a2", "a3", "broken", "large", "x", "y", "z")) {
+                node.entity(Profile.class, id).await(new Profile.Rename("x".repeat(id.equals("large") ? 500_000 : 1)));
+            }
+        }
+        Semaphore functions = new Semaphore(0);
+        View<Integer> view = View.ofState("lengths", Profile.class, Integer.class, (id, name) -> {
+            if (id.equals("broken")) {
+                throw new IllegalStateException("as requested");
+            }
+            functions.acquireUninterruptibly();
+            return Optional.of(name.length());
+        });
+        // The second view halves the heap that the first may use.
+        try (Node node = builder().view(view).view(Lot.OPEN).start()) {
+            try {
+                await().atMost(RowLoader.TIME_LIMIT.dividedBy(2))
+                        .until(() -> get(node.view(view).status()).failures().size() == 1);
+            } finally {
+                functions.release(1000);
+            }
+        }
+    }
+
     /** The function is so slow that the changes alone are more than the view can load. */
     @Test
     void a_build_ends_while_writes_outrun_the_view() {
