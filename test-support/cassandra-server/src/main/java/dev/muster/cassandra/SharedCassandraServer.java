@@ -23,10 +23,12 @@ import java.util.stream.Stream;
 public record SharedCassandraServer(String address, ProcessHandle process) {
     private static final String MAVEN_MAIN_CLASS = "org.codehaus.plexus.classworlds.launcher.Launcher";
     private static final String ADDRESS_FILE = "address";
-    /**
-     * Skips flushing the system tables, which speeds up table creation. The data is not needed after the server exits.
-     */
-    private static final List<String> NON_DURABLE_FLAGS = List.of("-Dcassandra.unsafesystem=true");
+
+    private static final List<String> FLAGS = List.of(
+            // Skips flushing the system tables, which speeds up table creation. The data is not needed afterward.
+            "-Dcassandra.unsafesystem=true",
+            // Each table takes about 1 MB of the heap, and the slow tests together leave more than 400.
+            "-Xmx1g");
 
     /**
      * Returns the running server, or starts it, which takes about ten seconds.
@@ -46,7 +48,7 @@ public record SharedCassandraServer(String address, ProcessHandle process) {
             }
             removeStaleServers(builds);
             CassandraServer started =
-                    CassandraServer.start(directory, 0, new LaunchOptions("", NON_DURABLE_FLAGS, build));
+                    CassandraServer.start(directory, 0, new LaunchOptions("", FLAGS, build));
             Files.writeString(
                     directory.resolve(ADDRESS_FILE), started.address() + " " + uniqueNameOf(started.process()));
             return new SharedCassandraServer(started.address(), started.process());
