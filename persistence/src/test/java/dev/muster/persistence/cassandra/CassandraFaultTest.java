@@ -70,7 +70,7 @@ class CassandraFaultTest {
         ActorRef ledger = recovered(List.of());
         store(ledger, "one");
 
-        proxy.dropNext(CassandraProxy.Direction.RESPONSE);
+        proxy.dropNext(CassandraProxy.Direction.RESPONSE, id);
         store(ledger, "two");
 
         assertThat(JournalMetrics.of(system).unclearWrites()).isPositive();
@@ -83,7 +83,7 @@ class CassandraFaultTest {
         ActorRef ledger = recovered(List.of());
         store(ledger, "one");
 
-        proxy.dropNext(CassandraProxy.Direction.REQUEST);
+        proxy.dropNext(CassandraProxy.Direction.REQUEST, id);
         store(ledger, "two");
 
         assertThat(JournalMetrics.of(system).unclearWrites()).isPositive();
@@ -95,7 +95,7 @@ class CassandraFaultTest {
         ActorRef ledger = recovered(List.of());
         store(ledger, "one");
 
-        CountDownLatch release = proxy.holdNextRequestUntilReleased();
+        CountDownLatch release = proxy.holdNextRequestContaining(id);
         CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS).execute(release::countDown);
         store(ledger, "two");
 
@@ -109,7 +109,7 @@ class CassandraFaultTest {
         states.getObject(id).toCompletableFuture().join();
         states.upsertObject(id, 1, "one", "").toCompletableFuture().join();
 
-        proxy.dropNext(CassandraProxy.Direction.RESPONSE);
+        proxy.dropNext(CassandraProxy.Direction.RESPONSE, id);
         states.upsertObject(id, 2, "two", "").toCompletableFuture().join();
 
         states.upsertObject(id, 3, "three", "").toCompletableFuture().join();

@@ -23,7 +23,7 @@ public final class CassandraProxy implements AutoCloseable {
     private final int port;
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
     private final AtomicReference<@Nullable Hold> pendingHold = new AtomicReference<>();
-    private final AtomicReference<@Nullable Direction> nextDrop = new AtomicReference<>();
+    private final AtomicReference<@Nullable Drop> nextDrop = new AtomicReference<>();
     private volatile CountDownLatch unfrozen = new CountDownLatch(0);
     private ServerSocket server;
     private Thread acceptor;
@@ -38,6 +38,8 @@ public final class CassandraProxy implements AutoCloseable {
 
     private record Hold(String text, CountDownLatch release) {}
 
+    private record Drop(Direction direction, String text) {}
+
     /** Listens on a free loopback port and forwards connections to {@code target}, given as {@code host:port}. */
     public CassandraProxy(String target) throws IOException {
         this.target = target;
@@ -51,17 +53,15 @@ public final class CassandraProxy implements AutoCloseable {
         return "127.0.0.1:" + port;
     }
 
-    /** Drops the next chunk of data that is read in the given direction. */
-    public void dropNext(Direction direction) {
-        nextDrop.set(direction);
+    /** Drops the next request that contains the ASCII {@code text}, or the next response on its connection. */
+    public void dropNext(Direction direction, String text) {
+        nextDrop.set(new Drop(direction, text));
     }
 
-    /** Delays the next request, and everything after it on its connection, until the returned latch is counted down. */
-    public CountDownLatch holdNextRequestUntilReleased() {
-        return holdNextRequestContaining("");
-    }
-
-    /** Like {@link #holdNextRequestUntilReleased}, but lets requests pass until one contains the ASCII {@code text}. */
+    /**
+     * Delays the next request that contains the ASCII {@code text}, and everything after it on its connection, until the
+     * returned latch is counted down.
+     */
     public CountDownLatch holdNextRequestContaining(String text) {
         CountDownLatch release = new CountDownLatch(1);
         pendingHold.set(new Hold(text, release));
@@ -112,13 +112,15 @@ public final class CassandraProxy implements AutoCloseable {
                 int colon = target.lastIndexOf(':');
                 Socket upstream = new Socket(target.substring(0, colon), Integer.parseInt(target.substring(colon + 1)));
                 sockets.addAll(List.of(client, upstream));
-                startDaemonThread(() -> forward(client, upstream, Direction.REQUEST));
-                startDaemonThread(() -> forward(upstream, client, Direction.RESPONSE));
+                AtomicReference<@Nullable Direction> dueDrop = new AtomicReference<>();
+                startDaemonThread(() -> forward(client, upstream, Direction.REQUEST, dueDrop));
+                startDaemonThread(() -> forward(upstream, client, Direction.RESPONSE, dueDrop));
             }
         });
     }
 
-    private void forward(Socket from, Socket to, Direction direction) throws IOException, InterruptedException {
+    private void forward(Socket from, Socket to, Direction direction, AtomicReference<@Nullable Direction> dueDrop)
+            throws IOException, InterruptedException {
         byte[] buffer = new byte[1 << 16];
         try (from;
                 to) {
@@ -127,17 +129,23 @@ public final class CassandraProxy implements AutoCloseable {
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
                 byte[] chunk = Arrays.copyOf(buffer, length);
                 Hold hold = direction == Direction.REQUEST ? pendingHold.get() : null;
-                if (hold != null
-                        && new String(chunk, StandardCharsets.ISO_8859_1).contains(hold.text())
-                        && pendingHold.compareAndSet(hold, null)) {
+                if (hold != null && contains(chunk, hold.text()) && pendingHold.compareAndSet(hold, null)) {
                     hold.release().await();
                 }
                 unfrozen.await();
-                if (!nextDrop.compareAndSet(direction, null)) {
+                Drop drop = direction == Direction.REQUEST ? nextDrop.get() : null;
+                if (drop != null && contains(chunk, drop.text()) && nextDrop.compareAndSet(drop, null)) {
+                    dueDrop.set(drop.direction());
+                }
+                if (!dueDrop.compareAndSet(direction, null)) {
                     out.write(chunk);
                 }
             }
         }
+    }
+
+    private static boolean contains(byte[] chunk, String text) {
+        return new String(chunk, StandardCharsets.ISO_8859_1).contains(text);
     }
 
     private static Thread startDaemonThread(IoTask task) {

@@ -47,8 +47,7 @@ public record SharedCassandraServer(String address, ProcessHandle process) {
                 return running.get();
             }
             removeStaleServers(builds);
-            CassandraServer started =
-                    CassandraServer.start(directory, 0, new LaunchOptions("", FLAGS, build));
+            CassandraServer started = CassandraServer.start(directory, 0, new LaunchOptions("", FLAGS, build));
             Files.writeString(
                     directory.resolve(ADDRESS_FILE), started.address() + " " + uniqueNameOf(started.process()));
             return new SharedCassandraServer(started.address(), started.process());
