@@ -260,6 +260,7 @@ public final class NodeStartup {
 
         ResourceStack afterLeaving = resources.add(new ResourceStack());
         Config config = NodeConfig.withIndexedLists(plan.config(), ConfigFactory.systemProperties());
+        NodeUid.randomize();
         ActorSystem<?> system =
                 ActorSystem.create(Behaviors.empty(), "muster", plan.store().toSystemSetup(config));
         resources.add(() -> NodeShutdown.leaveAndTerminate(system, NodeShutdown.closeTimeout(system)));

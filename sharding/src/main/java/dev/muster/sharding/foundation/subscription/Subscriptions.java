@@ -23,7 +23,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
@@ -97,10 +96,8 @@ public final class Subscriptions implements Extension {
     }
 
     private static Subscriptions start(ExtendedActorSystem system) {
-        Subscriptions subscriptions = new Subscriptions(
-                AskRegistry.of(system),
-                () -> SubscriberThreads.of(system),
-                ThreadLocalRandom.current().nextLong());
+        Subscriptions subscriptions =
+                new Subscriptions(AskRegistry.of(system), () -> SubscriberThreads.of(system), system.uid());
         CompletionStage<?> unused = ShutdownProgress.whenStopped(system).thenRun(subscriptions::close);
         return subscriptions;
     }

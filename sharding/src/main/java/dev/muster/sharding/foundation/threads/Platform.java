@@ -4,12 +4,13 @@ import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.membership.threads.ScheduledTask;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
@@ -65,6 +66,10 @@ public interface Platform {
         private static final PerSystemExtensionId<Real> ID =
                 new PerSystemExtensionId<>(system -> new Real(NodeThreads.of(system)));
 
+        /** Seeded securely, because ids are drawn from it, and the JVM's default seed depends only on the time. */
+        private static final ThreadLocal<RandomGenerator> RANDOM =
+                ThreadLocal.withInitial(() -> new SplittableRandom(new SecureRandom().nextLong()));
+
         private final NodeThreads threads;
         private final CoarseTimeouts timeouts;
         private final StoreOutage storeOutage = new StoreOutage(System::nanoTime);
@@ -106,7 +111,7 @@ public interface Platform {
 
         @Override
         public RandomGenerator random() {
-            return ThreadLocalRandom.current();
+            return RANDOM.get();
         }
 
         @Override
