@@ -71,7 +71,7 @@ final class StoreAccessActor extends AbstractActorWithTimers {
 
     @Override
     public void preStart() {
-        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberRemoved.class);
+        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberEvent.class);
         CompletableFuture<?> gate = HostingGate.of(getContext().getSystem()).whenOpen();
         if (!gate.isDone()) {
             getTimers().startTimerWithFixedDelay(Gate.CLOSED, Gate.CLOSED, GATE_REPORT_INTERVAL);
@@ -96,7 +96,8 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     public Receive createReceive() {
         return receiveBuilder()
                 .matchEquals(Tick.INSTANCE, tick -> reportOrProbe())
-                .matchEquals(Gate.CLOSED, closed -> reportClosedGate())
+                .matchEquals(
+                        Gate.CLOSED, closed -> reportClosedGate(cluster.state().getMembers()))
                 .matchEquals(Gate.OPENED, opened -> onGateOpened())
                 .match(Condition.class, this::onCondition)
                 .match(ProbeEnded.class, this::onProbeEnded)
@@ -105,16 +106,24 @@ final class StoreAccessActor extends AbstractActorWithTimers {
                         ClusterEvent.MemberRemoved.class,
                         removed -> table.onMemberRemoved(
                                 hostAndPort(removed.member().address())))
+                .match(ClusterEvent.MemberEvent.class, this::onMemberChanged)
                 .build();
     }
 
+    /** This node's regions register as soon as they learn of a coordinator, so the report cannot wait for the timer. */
+    private void onMemberChanged(ClusterEvent.MemberEvent event) {
+        if (getTimers().isTimerActive(Gate.CLOSED)) {
+            reportClosedGate(List.of(event.member()));
+        }
+    }
+
     /** Each report has another extra name, because equal reports would add up to an evacuation. */
-    private void reportClosedGate() {
+    private void reportClosedGate(Iterable<Member> recipients) {
         List<String> types =
                 new ArrayList<>(ClusterSharding.get(getContext().getSystem()).getShardTypeNames());
         if (!types.isEmpty()) {
             types.add("joining " + ++gateReportCount);
-            broadcast(new StoreAccessReport(types));
+            send(new StoreAccessReport(types), recipients);
         }
     }
 
@@ -178,7 +187,11 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     }
 
     private void broadcast(StoreAccessReport report) {
-        for (Member member : cluster.state().getMembers()) {
+        send(report, cluster.state().getMembers());
+    }
+
+    private void send(StoreAccessReport report, Iterable<Member> recipients) {
+        for (Member member : recipients) {
             getContext()
                     .actorSelection(getSelf().path().toStringWithAddress(member.address()))
                     .tell(report, getSelf());
