@@ -39,8 +39,11 @@ final class FormerMuster {
     /** Also has schedules, expiring keys and hand-overs, but neither request contexts nor placement keys. */
     static final String WITH_SCHEDULES = "target/releases/d7d4f6ee";
 
+    /** Also has request contexts, placement keys and beans. Its nodes are the newest that current ones refuse. */
+    static final String WITH_CONTEXTS = "target/releases/846288a6";
+
     /** The only release whose nodes can serve beside current ones. */
-    static final String PREVIOUS = "target/releases/846288a6";
+    static final String PREVIOUS = "target/releases/439c92586";
 
     /** A commit never changes, so all checkouts share its jar, like those of their dependencies. */
     private static final Path CACHE = Path.of(System.getProperty("user.home"), ".m2", "muster-releases");
