@@ -1,8 +1,5 @@
 package dev.muster.suites;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import dev.muster.persistence.ctl.ReshardCommand;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
@@ -18,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -26,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Placement keys in a rolling upgrade of Muster, and after going back to a release that ignores the annotation. */
+/** Placement keys in a rolling upgrade of Muster. */
 @Tag("slow")
 class PlacementKeyUpgradeIT {
     private static final int SHARDS = 16;
@@ -36,9 +32,6 @@ class PlacementKeyUpgradeIT {
 
     /** The ids of the sensors that have started in this JVM. */
     private static final Set<String> STARTED_SENSORS = ConcurrentHashMap.newKeySet();
-
-    /** The ids of the alarms that have rung in this JVM. */
-    private static final Set<String> RUNG_ALARMS = ConcurrentHashMap.newKeySet();
 
     @PlacementKey(group = "site")
     static final class Gateway extends DurableEntity<Gateway, Integer> {
@@ -71,29 +64,6 @@ class PlacementKeyUpgradeIT {
         }
     }
 
-    /** Its reminder fails until the {@link Gate} is open, so that it stays in the store. */
-    @PlacementKey(separator = "/")
-    static final class Alarm extends DurableEntity<Alarm, Integer> {
-        record Arm() implements Request<Alarm, Void> {}
-
-        record Ring() implements Request<Alarm, Void> {}
-
-        Alarm() {
-            super(0);
-            on(
-                    Arm.class,
-                    arm -> save(0).remind("ring", Duration.ofSeconds(1), new Ring())
-                            .thenDone());
-            on(Ring.class, ring -> {
-                if (!Gate.isOpen()) {
-                    throw new IllegalStateException("the gate is closed");
-                }
-                RUNG_ALARMS.add(id());
-                return save(1).thenDone();
-            });
-        }
-    }
-
     static final class Group implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {
@@ -108,19 +78,8 @@ class PlacementKeyUpgradeIT {
         }
     }
 
-    static final class AlarmsAfterFirstNode implements NodeSetup {
-        @Override
-        public void prepare(String name, Node.Builder node) {
-            node.shards(SHARDS).entity(Gateway.class, Gateway::new, PATIENT);
-            if (!name.equals("n1")) {
-                node.entity(Alarm.class, Alarm::new, PATIENT);
-            }
-        }
-    }
-
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
-        FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -162,34 +121,6 @@ class PlacementKeyUpgradeIT {
                     SITES.forEach(site -> node.entity(Sensor.class, site + "/1").await(new Sensor.Read())));
             return cluster.nodes().stream().noneMatch(host -> host.<Boolean>call(node -> STARTED_SENSORS.isEmpty()));
         });
-    }
-
-    @Test
-    @ClusterTest(
-            nodes = 1,
-            setup = AlarmsAfterFirstNode.class,
-            release = FormerMuster.PREVIOUS,
-            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void an_old_node_hosts_a_stored_type_only_after_its_separator_is_removed(Cluster cluster) {
-        ClusterNode lacksAlarms = cluster.node("n1");
-        ClusterNode host = cluster.start(Release.present());
-        cluster.awaitAllUp();
-        host.run(node ->
-                SITES.forEach(site -> node.entity(Alarm.class, site + "/1").await(new Alarm.Arm())));
-        lacksAlarms.stop();
-        host.stop();
-
-        Release old = Release.of(Path.of(FormerMuster.WITH_SCHEDULES));
-        assertThatThrownBy(() -> host.restart(old)).hasStackTraceContaining("muster.shards = +" + SHARDS);
-
-        String data = cluster.folder().resolve("data").toString();
-        ReshardCommand.run(List.of("test", "" + SHARDS, "--separator", "Alarm=", "--apply", "--data", data), Map.of());
-        host.restart();
-        host.run(node -> Gate.open());
-        cluster.await(
-                "all reminders have run",
-                Cluster.PATIENCE,
-                () -> host.<Integer>call(node -> RUNG_ALARMS.size()) == SITES.size());
     }
 
     private static List<Long> locateGateways(ClusterNode caller) {

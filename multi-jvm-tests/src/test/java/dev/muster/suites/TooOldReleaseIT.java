@@ -1,13 +1,16 @@
 package dev.muster.suites;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.Release;
+import dev.muster.testkit.history.History;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,6 +27,7 @@ class TooOldReleaseIT {
         FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
         FormerMuster.unpack(FormerMuster.WITH_VIEWS);
         FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
+        FormerMuster.unpack(FormerMuster.WITH_CONTEXTS);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -58,10 +62,43 @@ class TooOldReleaseIT {
     }
 
     @Test
+    @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.WITH_CONTEXTS)
+    void the_release_with_contexts_needs_a_full_stop(Cluster cluster) {
+        requireFullStop(cluster);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 1,
+            entities = Ledger.class,
+            release = FormerMuster.PREVIOUS,
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
+    void an_old_node_that_the_previous_release_admits_leaves_and_harms_no_member(Cluster cluster, History history) {
+        cluster.awaitAllUp();
+        ClusterNode current = cluster.start(Release.present());
+        cluster.awaitAllUp();
+        List<ClusterNode> members = List.copyOf(cluster.nodes());
+
+        try (Load load = Load.beginPatiently(history, members)) {
+            load.awaitAcknowledged(cluster, 100);
+            ClusterNode old = cluster.start(Release.of(Path.of(FormerMuster.WITH_CONTEXTS)));
+            cluster.await("the old node has exited", Cluster.PATIENCE, () -> !old.isAlive());
+            cluster.awaitAllUp();
+            load.awaitAcknowledged(cluster, 100);
+
+            Audit.requireAnswered(load);
+        }
+
+        assertThat(cluster.living()).isEqualTo(members);
+        assertThat(current.log()).content().contains("its version of Muster is too old");
+        Audit.requireValid(cluster, current, history);
+    }
+
+    @Test
     @ClusterTest(
             nodes = 3,
             entities = Counter.class,
-            release = FormerMuster.WITH_SCHEDULES,
+            release = FormerMuster.WITH_CONTEXTS,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
     void a_node_joins_only_when_the_last_member_has_reached_the_previous_release(Cluster cluster) {
         Release previous = Release.of(Path.of(FormerMuster.PREVIOUS));

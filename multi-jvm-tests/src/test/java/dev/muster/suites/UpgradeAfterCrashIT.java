@@ -40,6 +40,7 @@ class UpgradeAfterCrashIT {
         FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
         FormerMuster.unpack(FormerMuster.WITH_VIEWS);
         FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
+        FormerMuster.unpack(FormerMuster.WITH_CONTEXTS);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -81,6 +82,12 @@ class UpgradeAfterCrashIT {
         @Test
         @ClusterTest(nodes = 3, entities = Counter.class, setup = Setup.class, release = FormerMuster.WITH_SCHEDULES)
         default void the_store_of_the_release_with_schedules_opens_at_a_new_address(Cluster cluster) {
+            requireRecovered(cluster, () -> cluster.start(Release.present()));
+        }
+
+        @Test
+        @ClusterTest(nodes = 3, entities = Counter.class, setup = Setup.class, release = FormerMuster.WITH_CONTEXTS)
+        default void the_store_of_the_release_with_contexts_opens_at_a_new_address(Cluster cluster) {
             requireRecovered(cluster, () -> cluster.start(Release.present()));
         }
 

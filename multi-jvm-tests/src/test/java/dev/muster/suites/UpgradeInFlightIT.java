@@ -148,9 +148,10 @@ class UpgradeInFlightIT {
     interface FromAnOlderStore {
         @BeforeAll
         static void prepareOlderRelease() throws IOException, InterruptedException, SQLException {
-            Views.clear("killed_older", "killed_schedules");
+            Views.clear("killed_older", "killed_schedules", "killed_contexts");
             FormerMuster.unpack(FormerMuster.WITH_POSTGRESQL);
             FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
+            FormerMuster.unpack(FormerMuster.WITH_CONTEXTS);
         }
 
         @Test
@@ -170,6 +171,16 @@ class UpgradeInFlightIT {
                 release = FormerMuster.WITH_SCHEDULES,
                 jvmFlags = VIEWS + "killed_schedules")
         default void work_in_flight_finishes_once_from_the_store_of_the_killed_release_with_schedules(Cluster cluster) {
+            requireFinishedAfterKill(cluster, Repeats.NONE);
+        }
+
+        @Test
+        @ClusterTest(
+                nodes = 1,
+                setup = WorkInFlight.Setup.class,
+                release = FormerMuster.WITH_CONTEXTS,
+                jvmFlags = VIEWS + "killed_contexts")
+        default void work_in_flight_finishes_once_from_the_store_of_the_killed_release_with_contexts(Cluster cluster) {
             requireFinishedAfterKill(cluster, Repeats.NONE);
         }
     }

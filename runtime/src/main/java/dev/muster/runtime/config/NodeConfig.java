@@ -105,7 +105,7 @@ public final class NodeConfig {
         roles.add(ReleaseRoles.protocolRole(protocolHash));
         roles.add(MessageRoles.limitRole(merged));
         roles.add(MessageRoles.CONTEXT_ROLE);
-        roles.addAll(UpgradeGuard.ROLES);
+        roles.add(UpgradeGuard.VERSION_ROLE);
         roles.addAll(replicationRoles(merged));
         required.put(ROLES, List.copyOf(roles));
         required.put(
@@ -265,7 +265,7 @@ public final class NodeConfig {
             // With several lanes, Artery has no way to close a dead message connection.
             Map.entry(ARTERY + "outbound-lanes", 1),
             Map.entry("pekko.cluster.seed-nodes", List.of()),
-            // These two classes keep their former names, because members of earlier releases compare them on join.
+            // Members compare these two class names on a join, so they cannot change in a rolling upgrade.
             Map.entry(
                     "pekko.cluster.failure-detector.implementation-class",
                     "dev.muster.membership.internal.SwimFailureDetector"),

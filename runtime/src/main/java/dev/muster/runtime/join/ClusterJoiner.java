@@ -161,7 +161,7 @@ public final class ClusterJoiner {
                 }
             }
             requireNoCopyAmongSeeds(self, formationSettings);
-            UpgradeGuard.requireNoOldMember(system.classicSystem());
+            requireNoOldMember();
             UpgradeGuard.start((ExtendedActorSystem) system.classicSystem());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -190,6 +190,16 @@ public final class ClusterJoiner {
             });
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }
+    }
+
+    /** Covers the members that this node did not know of before it joined. */
+    private void requireNoOldMember() {
+        forAll(UpgradeGuard.findMembersToCheck(system.classicSystem()), handshake::checkVersion)
+                .toCompletableFuture()
+                .join();
+        handshake.incompatibility().ifPresent(failure -> {
+            throw failure;
+        });
     }
 
     /** Returns the id of the cluster that this node has joined, or 0 before that. */

@@ -12,7 +12,7 @@ import org.apache.pekko.actor.DeadLetterSuppression;
  */
 public sealed interface Hello extends DeadLetterSuppression {
     /** Increases with each release, even if the frames do not change, so that {@link UpgradeGuard} can compare it. */
-    int VERSION = 4;
+    int VERSION = 5;
 
     /**
      * Requests a node's identity and settings.
@@ -74,10 +74,8 @@ public sealed interface Hello extends DeadLetterSuppression {
      * @param hash the hash of the complete table
      * @param lines the first lines of the table, sorted; see {@link ProtocolExcerpt}
      * @param isComplete whether {@code lines} covers the complete table
-     * @param supportsMixedReleases whether the node can be in one cluster with nodes that have a different protocol
-     *     table; false for the earliest releases
      */
-    record ProtocolSummary(String hash, List<String> lines, boolean isComplete, boolean supportsMixedReleases) {
+    record ProtocolSummary(String hash, List<String> lines, boolean isComplete) {
         public ProtocolSummary {
             lines = List.copyOf(lines);
         }

@@ -13,7 +13,8 @@ import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
  * The Pekko serializer for {@link Hello} messages. The two nodes may run different versions, so new fields are only
- * ever appended, and a reader ignores any bytes after the fields that it supports.
+ * ever appended, and a reader ignores any bytes after the fields that it supports. The shorter frames of old releases are
+ * read too, so that their nodes can be refused with the reason.
  */
 public final class HelloSerializer extends SerializerWithStringManifest {
     public static final int IDENTIFIER = 47_110;
@@ -22,6 +23,9 @@ public final class HelloSerializer extends SerializerWithStringManifest {
     private static final String RESPONSE_MANIFEST = "a";
     /** Frames of any version are accepted, because every version starts with the fields that this one reads. */
     private static final int MAX_FRAME_VERSION = 255;
+
+    /** Without this value, 439c92586 refuses a node that has another protocol table. */
+    private static final int MIXED_RELEASES_FLAG = 1;
 
     private static final int MAX_SHARDS = 1 << 20;
     private static final int MAX_TEXT_BYTES = 1_024;
@@ -90,7 +94,7 @@ public final class HelloSerializer extends SerializerWithStringManifest {
                 .writeString(ProtocolExcerpt.truncate(response.journalIdentity().id(), MAX_TEXT_BYTES))
                 .writeString(ProtocolExcerpt.truncate(response.journalIdentity().location(), MAX_TEXT_BYTES))
                 .writeVarint(MARKER_STATUSES.indexOf(response.markerStatus()))
-                .writeVarint(response.protocolSummary().supportsMixedReleases() ? 1 : 0)
+                .writeVarint(MIXED_RELEASES_FLAG)
                 .writeVarint(response.settings().values().size());
         response.settings()
                 .values()
@@ -118,9 +122,10 @@ public final class HelloSerializer extends SerializerWithStringManifest {
         Hello.JournalIdentity journalIdentity =
                 new Hello.JournalIdentity(frame.readString(MAX_TEXT_BYTES), frame.readString(MAX_TEXT_BYTES));
         Hello.MarkerStatus markerStatus = readMarkerStatus(frame);
-        boolean supportsMixedReleases = frame.remaining() > 0 && frame.readVarint() == 1;
-        Hello.ProtocolSummary protocolSummary =
-                new Hello.ProtocolSummary(protocolHash, lines, isComplete, supportsMixedReleases);
+        if (frame.remaining() > 0) {
+            frame.readVarint(); // MIXED_RELEASES_FLAG
+        }
+        Hello.ProtocolSummary protocolSummary = new Hello.ProtocolSummary(protocolHash, lines, isComplete);
         return new Hello.Response(
                 clusterName,
                 protocolSummary,
@@ -131,7 +136,6 @@ public final class HelloSerializer extends SerializerWithStringManifest {
                 readSettings(frame));
     }
 
-    /** Returns empty settings for a frame from an earlier release, which does not send them. */
     private static DowningSettingValues readSettings(FrameReader frame) {
         SortedMap<String, String> values = new TreeMap<>();
         int count = frame.remaining() == 0 ? 0 : frame.readCount(MAX_SETTINGS, 2);
@@ -141,10 +145,7 @@ public final class HelloSerializer extends SerializerWithStringManifest {
         return new DowningSettingValues(values);
     }
 
-    /**
-     * The earliest releases send no status. An unknown status from a later release is read as {@code UNCLEAR}, which
-     * causes a retry.
-     */
+    /** An unknown status from a later release is read as {@code UNCLEAR}, which causes a retry. */
     private static Hello.MarkerStatus readMarkerStatus(FrameReader frame) {
         if (frame.remaining() == 0) {
             return Hello.MarkerStatus.NONE;

@@ -56,6 +56,9 @@ final class JoinCompatibility {
     }
 
     private static Optional<String> findConflict(String seed, Hello.Response local, Hello.Response remote) {
+        if (UpgradeGuard.isTooOld(remote.version())) {
+            return Optional.of(UpgradeGuard.describeTooOld("member " + seed));
+        }
         Optional<String> protocolConflict =
                 findProtocolConflict(seed, local.protocolSummary(), remote.protocolSummary());
         if (protocolConflict.isPresent()) {
@@ -80,9 +83,6 @@ final class JoinCompatibility {
             String seed, Hello.ProtocolSummary local, Hello.ProtocolSummary remote) {
         if (local.hash().equals(remote.hash())) {
             return Optional.empty();
-        }
-        if (!remote.supportsMixedReleases()) {
-            return Optional.of(UpgradeGuard.describeTooOld("seed " + seed));
         }
         return ProtocolConflicts.findBetween(local.lines(), remote.lines()).stream()
                 .findFirst()

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSelection;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -119,8 +120,11 @@ final class JoinHandshake {
     }
 
     private CompletionStage<Object> requestHello(NodeId contact) {
-        return Patterns.ask(
-                system.actorSelection(addressOf(contact) + "/system/" + HelloActor.NAME), request, RESPONSE_TIMEOUT);
+        return Patterns.ask(selectHelloActor(system, addressOf(contact)), request, RESPONSE_TIMEOUT);
+    }
+
+    static ActorSelection selectHelloActor(ActorSystem system, Address node) {
+        return system.actorSelection(node + "/system/" + HelloActor.NAME);
     }
 
     private Address addressOf(NodeId contact) {
@@ -143,7 +147,10 @@ final class JoinHandshake {
                 return;
             }
             if (UpgradeGuard.isTooOld(remote.version())) {
+                // It fails the start only if it turns out to be a member. It may be starting, and about to be refused.
                 oldNodes.add(contact);
+                responded.add(contact);
+                return;
             }
             if (!remote.protocolSummary()
                     .hash()

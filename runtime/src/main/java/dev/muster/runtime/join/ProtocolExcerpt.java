@@ -28,11 +28,11 @@ public final class ProtocolExcerpt {
             String truncated = truncate(line, MAX_LINE_BYTES);
             bytes += utf8Length(truncated) + 2;
             if (bytes > MAX_BYTES || lines.size() == MAX_LINES) {
-                return new Hello.ProtocolSummary(hash, lines, false, true);
+                return new Hello.ProtocolSummary(hash, lines, false);
             }
             lines.add(truncated);
         }
-        return new Hello.ProtocolSummary(hash, lines, true, true);
+        return new Hello.ProtocolSummary(hash, lines, true);
     }
 
     /**

@@ -1,40 +1,55 @@
 package dev.muster.runtime.join;
 
+import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.runtime.StartFailure;
-import dev.muster.runtime.store.CommitNoticeActor;
-import dev.muster.sharding.cluster.release.MessageRoles;
+import dev.muster.membership.swim.MembershipView;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.AbstractActor;
+import org.apache.pekko.actor.ActorSelection;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.UniqueAddress;
+import org.apache.pekko.pattern.Patterns;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
  * Keeps this node and nodes that are older than the previous release of Muster out of one cluster.
  *
- * <p>Before a join, the {@link JoinHandshake} compares the version of the handshake, on either side. That misses a
- * member that does not answer, and a node that joins through a member of the previous release, so the roles are checked
- * as well: a starting node fails if an old member is up, and a running node makes an old member leave. The previous
- * release is the first with {@link MessageRoles#CONTEXT_ROLE}, which it advertises in every configuration.
+ * <p>Before a join, the {@link JoinHandshake} compares the versions of {@link Hello}, on either side. That misses an old
+ * node that joins through a member of the previous release, which admits it. This actor therefore asks each member for its
+ * version once the member is up, and makes an old one leave. Members with the {@link #VERSION_ROLE} need not be asked.
  */
 public final class UpgradeGuard extends AbstractActor {
-    /** A node of Preview 5 that joins through the previous release would take members without these roles as too old. */
-    public static final List<String> ROLES = List.of(CommitNoticeActor.ROLE);
+    /** Advertises this node's version of {@link Hello}. The previous release has no such role. */
+    public static final String VERSION_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "version:" + Hello.VERSION;
 
     static final String NAME = "muster-upgrade-guard";
 
     private static final Logger LOG = OneLineLogger.of(UpgradeGuard.class);
-    private static final String PREVIOUS_RELEASE = "846288a6";
-    private static final int PREVIOUS_HELLO_VERSION = 3;
+    private static final String PREVIOUS_RELEASE = "439c92586";
+    private static final int PREVIOUS_HELLO_VERSION = 4;
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
 
     private final Cluster cluster = Cluster.get(getContext().getSystem());
+
+    /** The members that are up and have not reported their version yet. */
+    private final Set<UniqueAddress> unchecked = new HashSet<>();
+
+    /** The response is null after a timeout. */
+    private record Answer(UniqueAddress member, @Nullable Object response)
+            implements NoSerializationVerificationNeeded {}
 
     private UpgradeGuard() {}
 
@@ -43,22 +58,22 @@ public final class UpgradeGuard extends AbstractActor {
         system.systemActorOf(Props.create(UpgradeGuard.class, UpgradeGuard::new), NAME);
     }
 
-    /** Ignores an old member that is still joining or already leaving, because that one has to give way. */
-    static void requireNoOldMember(ActorSystem system) {
-        for (Member member : Cluster.get(system).state().getMembers()) {
-            if (isTooOld(member) && member.status().equals(MemberStatus.up())) {
-                throw new StartFailure(describeTooOld("member " + hostAndPort(member.address())));
-            }
-        }
+    /** Returns the members that a starting node must ask for their version. */
+    static List<NodeId> findMembersToCheck(ActorSystem system) {
+        return StreamSupport.stream(Cluster.get(system).state().getMembers().spliterator(), false)
+                .filter(UpgradeGuard::needsCheck)
+                .map(member -> MembershipView.toNodeId(member.uniqueAddress()))
+                .toList();
+    }
+
+    /** An old node that is still joining or already leaving has to give way, so it does not fail a start. */
+    private static boolean needsCheck(Member member) {
+        return member.status().equals(MemberStatus.up()) && !member.hasRole(VERSION_ROLE);
     }
 
     /** Returns whether a node that sends this version of the {@link Hello} handshake is too old. */
     static boolean isTooOld(int helloVersion) {
         return helloVersion < PREVIOUS_HELLO_VERSION;
-    }
-
-    private static boolean isTooOld(Member member) {
-        return !member.hasRole(MessageRoles.CONTEXT_ROLE);
     }
 
     static String describeTooOld(String node) {
@@ -82,34 +97,56 @@ public final class UpgradeGuard extends AbstractActor {
         LOG.warn(
                 "Refusing the node [{}], because its version of Muster is too old to serve beside this one."
                         + " Start it with this version or with the release {}.",
-                hostAndPort(node),
+                node.getHost().orElse("") + ":" + node.getPort().orElse(0),
                 PREVIOUS_RELEASE);
-    }
-
-    private static String hostAndPort(Address address) {
-        return address.getHost().orElse("") + ":" + address.getPort().orElse(0);
     }
 
     @Override
     public void preStart() {
-        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberUp.class);
+        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberEvent.class);
     }
 
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .match(ClusterEvent.MemberUp.class, this::onMemberUp)
+                .match(ClusterEvent.MemberEvent.class, event -> onStatusChanged(event.member()))
+                .match(Answer.class, this::onAnswer)
                 .build();
     }
 
+    private void onStatusChanged(Member member) {
+        if (!needsCheck(member)) {
+            unchecked.remove(member.uniqueAddress());
+        } else if (unchecked.add(member.uniqueAddress())) {
+            requestVersion(member.uniqueAddress());
+        }
+    }
+
+    private void requestVersion(UniqueAddress member) {
+        ActorSelection target = JoinHandshake.selectHelloActor(getContext().getSystem(), member.address());
+        Patterns.pipe(
+                        Patterns.ask(target, new Hello.Request(Hello.VERSION, ""), RESPONSE_TIMEOUT)
+                                .handle((response, timeout) -> new Answer(member, response)),
+                        getContext().getDispatcher())
+                .to(getSelf());
+    }
+
     /**
-     * The member leaves instead of being downed, because it may hold a lease already. It must be up first: if it starts
+     * An old member leaves instead of being downed, because it may hold a lease already. It must be up first: if it starts
      * to leave while the leader moves it to up, the shard coordinator keeps waiting for it after it has gone.
      */
-    private void onMemberUp(ClusterEvent.MemberUp event) {
-        if (isTooOld(event.member())) {
-            logRefusal(event.member().address());
-            cluster.leave(event.member().address());
+    private void onAnswer(Answer answer) {
+        if (!unchecked.contains(answer.member())) {
+            return;
+        }
+        if (answer.response() == null) {
+            requestVersion(answer.member());
+            return;
+        }
+        unchecked.remove(answer.member());
+        if (answer.response() instanceof Hello.Response response && isTooOld(response.version())) {
+            logRefusal(answer.member().address());
+            cluster.leave(answer.member().address());
         }
     }
 }

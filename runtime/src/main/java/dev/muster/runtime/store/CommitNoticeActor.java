@@ -1,6 +1,5 @@
 package dev.muster.runtime.store;
 
-import dev.muster.membership.swim.MembershipView;
 import dev.muster.persistence.store.CommitNotices;
 import org.apache.pekko.actor.AbstractActor;
 import org.apache.pekko.actor.ActorRef;
@@ -16,8 +15,6 @@ import org.apache.pekko.cluster.MemberStatus;
 
 /** Exchanges {@link CommitNotices} with the other members. A cluster that stores no events sends nothing. */
 public final class CommitNoticeActor extends AbstractActor {
-    /** Preview 5, which can be a member for a moment, makes a member leave if it lacks this role. */
-    public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "commit-notices";
 
     /** The name is part of the actor path that other nodes send to, so it must not change. */
     private static final String NAME = "muster-commit-notices";

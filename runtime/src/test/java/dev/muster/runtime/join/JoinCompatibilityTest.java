@@ -50,10 +50,10 @@ class JoinCompatibilityTest {
     }
 
     @Test
-    void a_seed_whose_protocol_cannot_be_compared_is_too_old() {
-        Hello.Response theirs = ofFirstRelease(response("demo", "h2", List.of("Counter/get", "Counter/set"), 256));
+    void an_old_version_is_reported_before_any_other_conflict() {
+        Hello.Response theirs = withVersion(3, response("demo", "h2", List.of("Counter/get", "Counter/set"), 64));
 
-        assertThat(findIncompatibility("a:1", OWN, theirs)).hasValue(UpgradeGuard.describeTooOld("seed a:1"));
+        assertThat(findIncompatibility("a:1", OWN, theirs)).hasValue(UpgradeGuard.describeTooOld("member a:1"));
     }
 
     @Test
@@ -108,7 +108,7 @@ class JoinCompatibilityTest {
                 OWN.protocolSummary(),
                 256,
                 Hello.JournalIdentity.NONE,
-                1,
+                Hello.VERSION,
                 Hello.MarkerStatus.NONE,
                 DowningSettingValues.fromConfig(config));
     }
@@ -168,10 +168,10 @@ class JoinCompatibilityTest {
     @Test
     void hellos_are_compatible_with_the_first_release_in_both_directions() throws Exception {
         HelloSerializer serializer = new HelloSerializer(system);
-        byte[] answer = serializer.toBinary(OWN);
+        byte[] answer = serializer.toBinary(withVersion(1, OWN));
         byte[] firstAnswer = Arrays.copyOf(answer, answer.length - 3);
 
-        assertThat(serializer.fromBinary(firstAnswer, "a")).isEqualTo(ofFirstRelease(OWN));
+        assertThat(serializer.fromBinary(firstAnswer, "a")).isEqualTo(withVersion(1, OWN));
         assertThat(serializer.fromBinary(new byte[] {1}, "q")).isEqualTo(new Hello.Request(1, ""));
         assertThat(serializer.toBinary(new Hello.Request(1, "a mark"))).startsWith(1);
     }
@@ -230,31 +230,31 @@ class JoinCompatibilityTest {
                 ProtocolExcerpt.of(hash, table),
                 shards,
                 Hello.JournalIdentity.NONE,
-                1,
+                Hello.VERSION,
                 Hello.MarkerStatus.NONE,
                 NO_SETTINGS);
     }
 
-    /**
-     * Returns the response as the first release would send it. That release joins only nodes with an identical
-     * protocol.
-     */
-    private static Hello.Response ofFirstRelease(Hello.Response response) {
-        Hello.ProtocolSummary protocolSummary = response.protocolSummary();
+    private static Hello.Response withVersion(int version, Hello.Response response) {
         return new Hello.Response(
                 response.clusterName(),
-                new Hello.ProtocolSummary(
-                        protocolSummary.hash(), protocolSummary.lines(), protocolSummary.isComplete(), false),
+                response.protocolSummary(),
                 response.shards(),
                 response.journalIdentity(),
-                response.version(),
+                version,
                 response.markerStatus(),
-                NO_SETTINGS);
+                response.settings());
     }
 
     private static Hello.Response answerWith(Hello.JournalIdentity journalIdentity) {
         return new Hello.Response(
-                "demo", OWN.protocolSummary(), 256, journalIdentity, 1, Hello.MarkerStatus.FOUND, NO_SETTINGS);
+                "demo",
+                OWN.protocolSummary(),
+                256,
+                journalIdentity,
+                Hello.VERSION,
+                Hello.MarkerStatus.FOUND,
+                NO_SETTINGS);
     }
 
     /** Random bytes can happen to be a valid frame, so they must decode to either a response or {@code Unreadable}. */
@@ -282,7 +282,6 @@ class JoinCompatibilityTest {
         return new Hello.ProtocolSummary(
                 "any",
                 Stream.of(names).map(name -> name + " request Get() -> String").toList(),
-                true,
                 true);
     }
 }

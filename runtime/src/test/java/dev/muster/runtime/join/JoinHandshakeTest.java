@@ -29,7 +29,7 @@ class JoinHandshakeTest {
             ProtocolExcerpt.of("hash", List.of()),
             256,
             Hello.JournalIdentity.NONE,
-            1,
+            Hello.VERSION,
             Hello.MarkerStatus.NONE,
             new DowningSettingValues(new TreeMap<>()));
 

@@ -10,7 +10,7 @@ import dev.muster.crdt.replication.MemberCapabilities;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.SharedNode;
 import dev.muster.runtime.StartFailure;
-import dev.muster.runtime.store.CommitNoticeActor;
+import dev.muster.sharding.cluster.release.MessageRoles;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -34,17 +34,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/**
- * A node with an old version of the handshake, or without the role for request contexts, stands in for one that is too
- * old.
- */
+/** A node that answers with an old version of the handshake stands in for one that is too old. */
 @Tag("real-time")
 @Tag("extended")
 class UpgradeGuardTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final String HELLO_ACTOR = "muster-hello";
-    private static final int OLD_VERSION = 2;
-    private static final int PREVIOUS_VERSION = 3;
+    private static final int OLD_VERSION = 3;
+    private static final int PREVIOUS_VERSION = 4;
 
     @RegisterExtension
     static final SharedNode MEMBER = new SharedNode(UpgradeGuardTest::builder);
@@ -72,7 +69,7 @@ class UpgradeGuardTest {
                 .isInstanceOf(StartFailure.class)
                 .hasMessage("member " + address + " runs a version of Muster that is too old for a rolling upgrade to"
                         + " this one; either stop all old nodes before you start this version, or first upgrade them"
-                        + " to the release 846288a6");
+                        + " to the release 439c92586");
     }
 
     @Test
@@ -87,7 +84,7 @@ class UpgradeGuardTest {
     @Test
     void a_node_does_not_start_beside_an_old_member_that_the_handshake_has_missed() {
         stopActor(UpgradeGuard.NAME); // The previous release admits old nodes.
-        Cluster old = joinWithoutRole();
+        Cluster old = joinWithVersion(OLD_VERSION);
         await().atMost(PATIENCE).until(() -> old.selfMember().status().equals(MemberStatus.up()));
 
         assertThatThrownBy(() ->
@@ -117,7 +114,7 @@ class UpgradeGuardTest {
                         ClusterEvent.MemberLeft.class);
         assertThat(probe.receiveMessage(PATIENCE).member().address()).isEqualTo(address());
 
-        Cluster old = joinWithoutRole();
+        Cluster old = joinWithVersion(OLD_VERSION);
 
         assertThat(probe.receiveSeveralMessages(2, PATIENCE))
                 .allMatch(event -> event.member().address().equals(old.selfAddress()))
@@ -131,11 +128,9 @@ class UpgradeGuardTest {
     void a_node_has_the_roles_and_the_actor_that_the_previous_release_looks_for() {
         assertThat(Cluster.get(system()).getSelfRoles())
                 .contains(
-                        "muster:commit-notices",
                         "muster:merges-hand-overs",
                         "muster:takes:16777216",
                         "muster:request-contexts",
-                        "muster:placement:",
                         "muster:starting");
         assertThat(system().actorSelection("/system/muster-commit-notices").resolveOne(PATIENCE))
                 .succeedsWithin(PATIENCE);
@@ -172,6 +167,15 @@ class UpgradeGuardTest {
     }
 
     private void answerWithVersion(int version) {
+        Props props = responder(version);
+        stopActor(HELLO_ACTOR);
+        // The name becomes free a moment after the actor has stopped.
+        await().atMost(PATIENCE)
+                .ignoreException(InvalidActorNameException.class)
+                .until(() -> ((ExtendedActorSystem) system()).systemActorOf(props, HELLO_ACTOR) != null);
+    }
+
+    private Props responder(int version) {
         Hello.Response own = sendHello(Hello.VERSION);
         Hello.Response response = new Hello.Response(
                 own.clusterName(),
@@ -181,12 +185,7 @@ class UpgradeGuardTest {
                 version,
                 own.markerStatus(),
                 own.settings());
-        stopActor(HELLO_ACTOR);
-        Props props = Props.create(Responder.class, () -> new Responder(response));
-        // The name becomes free a moment after the actor has stopped.
-        await().atMost(PATIENCE)
-                .ignoreException(InvalidActorNameException.class)
-                .until(() -> ((ExtendedActorSystem) system()).systemActorOf(props, HELLO_ACTOR) != null);
+        return Props.create(Responder.class, () -> new Responder(response));
     }
 
     private static final class Responder extends AbstractActor {
@@ -204,13 +203,14 @@ class UpgradeGuardTest {
         }
     }
 
-    /** Joins a node that has the roles by which d7d4f6ee is recognized, but not the one for request contexts. */
-    private Cluster joinWithoutRole() {
+    /** Joins a node without a handshake. It has the roles that 846288a6 and 439c92586 have in common. */
+    private Cluster joinWithVersion(int version) {
         Config config = ConfigFactory.parseMap(Map.of(
-                        "pekko.cluster.roles", List.of(CommitNoticeActor.ROLE, MemberCapabilities.CARETAKER_ROLE)))
+                        "pekko.cluster.roles", List.of(MessageRoles.CONTEXT_ROLE, MemberCapabilities.CARETAKER_ROLE)))
                 .withFallback(system().settings().config());
         ActorSystem started = ActorSystem.create("muster", config);
         oldSystem = started;
+        ((ExtendedActorSystem) started).systemActorOf(responder(version), HELLO_ACTOR);
         Cluster cluster = Cluster.get(started);
         cluster.join(address());
         return cluster;
