@@ -96,10 +96,8 @@ public record NodeSettings(
          */
         public Network {
             Map<ContactPoint, String> seedsByAddress = new LinkedHashMap<>();
-            boolean hasValidSeed = seeds.stream()
-                    .anyMatch(seed -> !AddressLine.parse(seed).contacts().isEmpty());
             for (String seed : seeds) {
-                parseSeed(seed, hasValidSeed)
+                parseSeed(seed)
                         .forEach(contact ->
                                 seedsByAddress.putIfAbsent(HostName.canonicalize(contact), contact.toString()));
             }
@@ -139,15 +137,8 @@ public record NodeSettings(
             }
         }
 
-        /**
-         * Parses one seed entry. A host name that is invalid in a URI is skipped if there is also a valid seed, because
-         * it is harmless then and earlier releases accepted it.
-         */
-        private static List<ContactPoint> parseSeed(String seed, boolean hasValidSeed) {
+        private static List<ContactPoint> parseSeed(String seed) {
             AddressLine parsed = AddressLine.parse(seed);
-            if (hasValidSeed && parsed.errors().equals(AddressLine.invalidUriHostErrors(seed))) {
-                return List.of();
-            }
             if (!parsed.errors().isEmpty() || parsed.contacts().isEmpty()) {
                 throw new IllegalArgumentException("muster.seeds "
                         + (parsed.errors().isEmpty()

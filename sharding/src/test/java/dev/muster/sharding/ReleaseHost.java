@@ -26,7 +26,6 @@ import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.workflow.StuckWorkflows;
 import dev.muster.sharding.workflow.UndoneWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
-import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.time.Instant;
 import java.util.Set;
 import java.util.UUID;
@@ -56,7 +55,7 @@ final class ReleaseHost<E extends Entity<E>> {
     private final ActorRef owner;
     private ShardHost host;
 
-    private final ClusterFeatures features = new WorkflowFeatures() {};
+    private final ClusterFeatures features = new ClusterFeatures() {};
 
     /** Acknowledges every outbox message immediately without delivering it. */
     private static final OutboxSender NOWHERE = new OutboxSender() {

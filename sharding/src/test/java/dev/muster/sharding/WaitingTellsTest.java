@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.foundation.codec.ShardingStats;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.time.Duration;
 import java.util.List;
@@ -225,22 +224,6 @@ class WaitingTellsTest {
         assertThatThrownBy(() -> tape.await(new Tape.MarkAfterCall(1))).isInstanceOf(EntityFailed.class);
 
         assertThat(app.state(Tape.class, "copy")).isEqualTo(List.of(1));
-    }
-
-    @Test
-    void tells_that_an_earlier_owner_has_returned_stay_ahead_of_later_ones() {
-        start();
-        EntityGateway gateway = app.cluster().testNode().gateway("Tape");
-
-        for (int number = 0; number < 3; number++) {
-            gateway.tellRetrier()
-                    .requestRetry(
-                            new RequestDelivery("Tape", "t", new Tape.Add(number), gateway.tellRetrier()), "not yet");
-        }
-        tape.tell(new Tape.Add(3));
-        app.advance(LONG);
-
-        assertThat(tape.await(new Tape.Get())).containsExactly(0, 1, 2, 3);
     }
 
     private void tellDuringOutage(Request<Tape, Void> request) {

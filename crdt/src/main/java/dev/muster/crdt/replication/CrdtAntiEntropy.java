@@ -24,6 +24,7 @@ import java.util.random.RandomGenerator;
  */
 final class CrdtAntiEntropy {
     private static final int MAX_INTERVAL_DOUBLINGS = 2;
+    private static final int SALT_BOUND = 1 << 15;
 
     /**
      * The summary interval doubles after this many rounds without a difference, and doubles again after twice as many.
@@ -75,7 +76,7 @@ final class CrdtAntiEntropy {
         scheduleNextSummary(nowNanos, neighbor);
         if (neighbor.isPeer || !isInSync || neighbor.awaitsSummary) {
             neighbor.awaitsSummary = false;
-            neighbor.summarySalt = random.nextInt(Summary.MIN_SALT, 2 * Summary.MIN_SALT);
+            neighbor.summarySalt = random.nextInt(1, SALT_BOUND);
             neighbor.summaryRound = neighbor.reports.startRound();
             long hash = neighbor.isPeer && !isRestoring ? hashOf(currentShards(), neighbor.summarySalt) : 0;
             long departedHash = isRestoring ? 0 : agreement.departedHash();

@@ -25,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * membership and the dots of departed replicas. Neither changes when members write or delete. Once all members are in
  * sync, no further writes of departed replicas can appear, because messages from non-members are rejected.
  *
- * <p>A member of the previous release may report a hash of another form until it has received this node's first
- * summary. That counts as a mismatch, so summaries continue until the member reports the departed hash.
- *
  * <p>Not thread safe; only the replicator uses it.
  */
 final class MemberAgreement {

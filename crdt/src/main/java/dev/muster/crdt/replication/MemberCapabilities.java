@@ -12,7 +12,7 @@ import java.util.Collection;
  * @param expiringPrefixes the prefixes of the keys that the member has configured to expire
  */
 public record MemberCapabilities(DurableKeyPrefixes durablePrefixes, ExpiringPrefixes expiringPrefixes) {
-    /** The previous release makes a member leave if it lacks this role. */
+    /** A node of 846288a6, which is a member until it is refused, makes a member leave if it lacks this role. */
     public static final String CARETAKER_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "merges-hand-overs";
 
     /** The capabilities assumed for a member during the short time before its roles are known. */

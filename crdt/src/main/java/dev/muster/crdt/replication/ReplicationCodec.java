@@ -40,7 +40,7 @@ final class ReplicationCodec {
     private static final int SHARD_HASHES = 4;
     private static final int FETCH_MISSING = 5;
     private static final int DIGEST_MISMATCH = 6;
-    private static final int CHECK_DOTS = 8;
+    // Kinds 7 and 8 are retired.
     private static final int CONTEXT_QUERY = 9;
     private static final int CONTEXT_REPLY = 10;
     private static final int RIGHTS_REQUEST = 11;
@@ -122,9 +122,6 @@ final class ReplicationCodec {
         } else if (message instanceof ReplicationMessage.DigestMismatch mismatch) {
             writer.writeVarint(DIGEST_MISMATCH).writeVarint(mismatch.shard()).writeVarint(0);
             Collections.nCopies(MISMATCH_PADDING_LONGS, 0L).forEach(writer::writeFixed64);
-        } else if (message instanceof ReplicationMessage.CheckDots check) {
-            writer.writeVarint(CHECK_DOTS).writeVarint(check.shard());
-            DeltaFormat.write(writer, senderUid, check.dots());
         } else if (message instanceof ReplicationMessage.ContextQuery query) {
             writer.writeVarint(CONTEXT_QUERY).writeVarint(query.queryId()).writeVarint(query.shard());
         } else if (message instanceof ReplicationMessage.ContextReply reply) {
@@ -185,8 +182,6 @@ final class ReplicationCodec {
                 new ReplicationMessage.DigestReply(
                         reader.readVarint(), DeltaFormat.readContext(reader, senderUid), reader.readFixed64());
             case DIGEST_MISMATCH -> readDigestMismatch(reader);
-            case CHECK_DOTS ->
-                new ReplicationMessage.CheckDots(readShard(reader), DeltaFormat.readContext(reader, senderUid));
             case CONTEXT_QUERY -> readContextQuery(reader);
             case CONTEXT_REPLY -> readContextReply(reader, senderUid, /* isInBatch= */ false);
             case BATCH_REPLY ->

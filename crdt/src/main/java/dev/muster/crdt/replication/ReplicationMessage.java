@@ -52,13 +52,7 @@ public sealed interface ReplicationMessage {
      * @param departedHash see {@link MemberAgreement}
      * @param isInSync whether the sender has already received the same {@code departedHash} from the receiver
      */
-    record Summary(long salt, long hash, long departedHash, boolean isInSync) implements ReplicationMessage {
-        /**
-         * The previous release takes a lower salt to mean that the sender lacks {@link DigestQuery} and
-         * {@link CancelFetch}, and compares another form of the departed hash.
-         */
-        static final int MIN_SALT = 1 << 14;
-    }
+    record Summary(long salt, long hash, long departedHash, boolean isInSync) implements ReplicationMessage {}
 
     /**
      * The reply to a summary that did not match, with the hash of each of the sender's shards.
@@ -117,18 +111,6 @@ public sealed interface ReplicationMessage {
     /** Reports that one of the two nodes holds a write that is dead on the other. */
     record DigestMismatch(int shard) implements ReplicationMessage {
         public DigestMismatch {
-            requireValidShard(shard);
-        }
-    }
-
-    /**
-     * Is decoded and ignored. A member of the previous release answers a {@link DigestMismatch} with it if it has not
-     * received a summary from this node yet.
-     *
-     * @param dots the dots of the writes that are live on the sender
-     */
-    record CheckDots(int shard, CausalContext dots) implements ReplicationMessage {
-        public CheckDots {
             requireValidShard(shard);
         }
     }

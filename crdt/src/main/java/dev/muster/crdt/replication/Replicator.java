@@ -452,7 +452,6 @@ public final class Replicator {
         return outgoing;
     }
 
-    /** Ignores {@link ReplicationMessage.CheckDots}, as the previous release does. */
     private void onRepairMessage(
             long nowNanos, Neighbor from, ReplicationMessage message, List<AddressedMessage> outgoing) {
         if (message instanceof ReplicationMessage.Summary summary) {

@@ -53,7 +53,6 @@ class ReplicationCodecTest {
                 new ReplicationMessage.DigestQuery(7, 3, dots, dots.head(2)),
                 new ReplicationMessage.DigestReply(7, dots, -4),
                 new ReplicationMessage.DigestMismatch(3),
-                new ReplicationMessage.CheckDots(3, dots),
                 new ReplicationMessage.ContextQuery(7, 3),
                 new ReplicationMessage.ContextReply(7, dots, true),
                 new ReplicationMessage.BatchQuery(7, List.of(3, 4, 255)),

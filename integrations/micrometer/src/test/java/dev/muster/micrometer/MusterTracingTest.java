@@ -21,7 +21,6 @@ import io.opentelemetry.sdk.trace.samplers.Sampler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -207,13 +206,6 @@ class MusterTracingTest {
         assertThat(remindedAfterRestart(builder(data)))
                 .contains(
                         "root > ask Purse.AddLater > handle Purse.AddLater > persist Purse.AddLater > handle Purse.Add");
-    }
-
-    @Test
-    @Tag("slow")
-    void no_trace_is_stored_while_a_rollback_to_the_previous_release_is_possible(@TempDir Path data) {
-        assertThat(remindedAfterRestart(builder(data).settings(Map.of("muster.keep-rollback", true))))
-                .noneMatch(path -> path.endsWith("handle Purse.Add"));
     }
 
     /**

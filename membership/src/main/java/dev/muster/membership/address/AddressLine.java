@@ -75,15 +75,10 @@ public record AddressLine(List<ContactPoint> contacts, List<String> errors) {
         } else if (!isValidPort(address.group(2))) {
             errors.add(invalidAddressError(wasSuffix));
         } else if (!HostName.of(address.group(1)).isValidInUri()) {
-            errors.addAll(invalidUriHostErrors(token));
+            errors.add("must have " + HOST_NAME_REQUIREMENT + wasSuffix);
         } else {
             contacts.add(new ContactPoint(address.group(1), Integer.parseInt(address.group(2))));
         }
-    }
-
-    /** Returns the errors that {@link #parse} reports for an address whose host is not valid in a URI. */
-    public static List<String> invalidUriHostErrors(String token) {
-        return List.of("must have " + HOST_NAME_REQUIREMENT + ", was '" + abbreviate(token) + "'");
     }
 
     private static String invalidAddressError(String wasSuffix) {

@@ -4,13 +4,9 @@ import com.typesafe.config.Config;
 import org.apache.pekko.event.EventStream;
 
 /**
- * The former class name of {@link dev.muster.membership.swim.SwimFailureDetector}. Existing configurations refer to
- * this name, and running nodes announce it. It must remain available because Pekko compares the class name of the
- * failure detector when a node joins.
- *
- * @deprecated configure {@link dev.muster.membership.swim.SwimFailureDetector} in new clusters
+ * The name under which a Muster node configures {@link dev.muster.membership.swim.SwimFailureDetector}. Pekko compares the class name of the
+ * failure detector when a node joins, so it cannot change in a running cluster.
  */
-@Deprecated
 public final class SwimFailureDetector extends dev.muster.membership.swim.SwimFailureDetector {
     /** Creates the failure detector. Pekko calls this constructor by reflection. */
     public SwimFailureDetector(Config config, EventStream events) {

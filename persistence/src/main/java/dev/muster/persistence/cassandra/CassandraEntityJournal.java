@@ -10,7 +10,6 @@ import dev.muster.persistence.JournalMetrics;
 import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.index.EventIndex;
-import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.cassandra.index.IndexWriter;
 import dev.muster.persistence.cassandra.index.WriteClock;
 import dev.muster.persistence.plugin.LostWriteRegistry;
@@ -220,14 +219,8 @@ final class CassandraEntityJournal implements EntityJournal {
                     .addDuringWrite(writeClock, first, last, log.writeOrFail(timestamped))
                     .thenApply(entry -> true);
         }
-        CompletableFuture<IndexEntry> announced = new CompletableFuture<>();
         return log.writeOrFail(
-                        timestamped,
-                        epoch -> services.indexWriter()
-                                .indexBeforeWrite(writeClock, first, last, epoch)
-                                .thenAccept(announced::complete))
-                .thenCompose(stored -> services.indexWriter().reindexIfClosedDuringWrite(writeClock, announced.join()))
-                .thenApply(entry -> true);
+                timestamped, epoch -> services.indexWriter().indexBeforeWrite(writeClock, first, last, epoch));
     }
 
     /**

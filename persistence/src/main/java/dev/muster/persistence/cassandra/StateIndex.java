@@ -87,9 +87,7 @@ final class StateIndex {
             }
             WriteClock writeClock = new WriteClock(keyOf(persistenceId));
             return writer.indexBeforeWrite(writeClock, revision, revision, epoch)
-                    .thenCompose(entry -> write.get().thenApply(stored -> entry))
-                    .thenCompose(
-                            entry -> afterWrite(persistenceId, writer.reindexIfClosedDuringWrite(writeClock, entry)));
+                    .thenCompose(entry -> write.get());
         });
     }
 

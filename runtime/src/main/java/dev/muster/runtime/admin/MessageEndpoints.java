@@ -56,8 +56,6 @@ public final class MessageEndpoints {
         return new MemberQueryClient(system)
                 .queryAll(query).rows().stream()
                         .map(row -> AdminJson.toRecord(row, OverdueMessages.Row.class))
-                        .filter(row ->
-                                row.isRefusedMessageOf(consumerKey)) // An earlier release lists all of its items.
                         .toList();
     }
 

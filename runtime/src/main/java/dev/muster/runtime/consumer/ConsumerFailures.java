@@ -26,7 +26,7 @@ final class ConsumerFailures {
         }
     }
 
-    /** Returns whether a node's release has caused a stall. Earlier versions of Muster report nothing but this text. */
+    /** Returns whether a node's release has caused a stall. */
     static boolean isCausedByRelease(String reason) {
         return reason.contains(NEWER_VALUE) || reason.contains(NO_ERASURE_HANDLER);
     }

@@ -10,7 +10,6 @@ import dev.muster.sharding.foundation.codec.DeletionHold;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -47,9 +46,6 @@ interface ConsumerHost {
     Executor newExecutor(String consumerName);
 
     LayoutElection newElection();
-
-    /** Returns why a skip must not be stored now: a release that would ignore it may come back. */
-    Optional<String> whySkipsCannotBeStored();
 
     /** Returns whether stored offsets must remain usable by the previous release of the application. */
     boolean keepsRollback();

@@ -76,8 +76,7 @@ public record ConsumerOverview(
                         .map(report -> report.lagAt(now))
                         .reduce(consumer.host().eventLogStalledFor(), BinaryOperator.maxBy(Comparator.naturalOrder())),
                 reports.entrySet().stream()
-                        .flatMap(
-                                entry -> entry.getValue().toStalledShare(consumer.name(), entry.getKey(), now).stream())
+                        .flatMap(entry -> entry.getValue().toStalledShare(consumer.name(), entry.getKey()).stream())
                         .toList(),
                 reports.values().stream()
                         .flatMap(report -> report.skips().stream())

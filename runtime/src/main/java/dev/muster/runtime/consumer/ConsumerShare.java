@@ -186,8 +186,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
      *
      * @param waitingSince the time at which the next unhandled event was stored; empty if there is none
      * @param failure the reason why the share is stalled; empty if it is not
-     * @param stall the details of the failure; an earlier version sends neither these nor the skips
-     * @param position empty if an earlier version has sent the report
+     * @param stall the details of the failure
+     * @param position always present; the type is part of the protocol
      */
     @Wire("Report")
     record StatusReport(
@@ -197,22 +197,13 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             Optional<Stall> stall,
             List<StoredSkip> skips,
             Optional<Position> position) {
-        StatusReport {
-            position = Objects.requireNonNullElse(position, Optional.empty());
-            stall = Objects.requireNonNullElse(stall, Optional.empty());
-            skips = Objects.requireNonNullElse(skips, List.of());
-        }
-
         boolean isHeld() {
-            return position.map(Position::isHeld)
-                    .orElseGet(() ->
-                            failure.filter(ConsumerFailures::isCausedByRelease).isPresent());
+            return position.orElseThrow().isHeld();
         }
 
-        Optional<StalledShare> toStalledShare(String consumerName, int share, Instant now) {
-            return stall.or(() -> failure.map(text -> new Stall(Optional.empty(), waitingSince.orElse(now), 0, text)))
-                    .map(found -> new StalledShare(
-                            consumerName, share, found.event(), found.since(), found.attempts(), found.reason()));
+        Optional<StalledShare> toStalledShare(String consumerName, int share) {
+            return stall.map(found -> new StalledShare(
+                    consumerName, share, found.event(), found.since(), found.attempts(), found.reason()));
         }
 
         /**
@@ -439,10 +430,6 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         Stall stall = currentStall();
         if (attached == null || stall == null || !skip.eventKey().equals(stall.eventKey())) {
             return reject("the event [" + skip.eventKey() + "] is not failing");
-        }
-        Optional<String> obstacle = attached.host().whySkipsCannotBeStored();
-        if (obstacle.isPresent()) {
-            return reject(obstacle.get());
         }
         if (phase == Phase.HANDLING) {
             isReaderOutdated = true;

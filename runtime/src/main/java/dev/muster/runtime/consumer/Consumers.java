@@ -322,9 +322,7 @@ public final class Consumers implements NodeFeature {
             for (ShareId shareId : requireConsumer(name).shareIds()) {
                 TimestampedReport report = reports.get(shareId.entityId());
                 if (report != null && isCurrent(report)) {
-                    report.statusReport()
-                            .toStalledShare(name, shareId.index(), now())
-                            .ifPresent(stalled::add);
+                    report.statusReport().toStalledShare(name, shareId.index()).ifPresent(stalled::add);
                 }
             }
         }

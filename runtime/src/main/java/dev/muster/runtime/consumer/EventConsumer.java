@@ -10,7 +10,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -158,16 +157,12 @@ public final class EventConsumer {
      * @param entityId the id of the event's entity, without the type
      * @param sequenceNr the event's sequence number
      * @return a stage that completes once the skip is stored: with true, or with false if the event had already been
-     *     skipped. It fails with {@link IllegalStateException} if the consumer is not stalled at this event, or if
-     *     {@code muster.keep-rollback} is on. After any other failure, such as {@link dev.muster.sharding.AskTimeout},
+     *     skipped. It fails with {@link IllegalStateException} if the consumer is not stalled at this event.
+     *     After any other failure, such as {@link dev.muster.sharding.AskTimeout},
      *     the outcome is unknown; call this method again
      */
     public CompletionStage<Boolean> skip(String entityId, long sequenceNr) {
         String key = EventRef.keyOf(consumer.typeName(), Objects.requireNonNull(entityId, "entityId"), sequenceNr);
-        Optional<String> obstacle = consumer.host().whySkipsCannotBeStored();
-        if (obstacle.isPresent()) {
-            return ContextualFuture.failed(skipRefused(obstacle.get()));
-        }
         return ContextualFuture.following(consumer.collectAvailableReports(SKIP_LOOKUP_TIMEOUT))
                 .thenCompose(reports -> consumer.host()
                         .entity(

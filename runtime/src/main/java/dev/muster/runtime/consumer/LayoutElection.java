@@ -15,12 +15,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>If any share already has a layout, that layout is adopted.
- *   <li>If {@code muster.keep-rollback} is set, the layout is ranges.
  *   <li>If all shares vote {@link Vote#FREE}, the layout is stripes. Otherwise the poll is repeated.
  * </ol>
  *
- * <p>A share votes {@code FREE} only if rule 2 does not apply on its node, so nodes agree even if only some of them
- * have that setting. Thread safe.
+ * <p>A share on a node of 439c92586 with {@code muster.keep-rollback} never votes {@code FREE}, and chooses ranges, which the
+ * others then adopt. Thread safe.
  */
 final class LayoutElection {
     @Wire("Vote")
@@ -33,21 +32,15 @@ final class LayoutElection {
         UNKNOWN
     }
 
-    private final boolean keepsRollback;
-
     @GuardedBy("this")
     private boolean isOffsetKnown;
 
     @GuardedBy("this")
     private @Nullable ShareLayout layout;
 
-    LayoutElection(boolean keepsRollback) {
-        this.keepsRollback = keepsRollback;
-    }
-
     /** Returns an election whose result is known without a vote. */
     static LayoutElection decided(ShareLayout layout) {
-        LayoutElection election = new LayoutElection(false);
+        LayoutElection election = new LayoutElection();
         election.onOffsetRead(layout);
         return election;
     }
@@ -64,7 +57,7 @@ final class LayoutElection {
         if (layout != null) {
             return layout == ShareLayout.STRIPES ? Vote.STRIPES : Vote.RANGES;
         }
-        return isOffsetKnown && !keepsRollback ? Vote.FREE : Vote.UNKNOWN;
+        return isOffsetKnown ? Vote.FREE : Vote.UNKNOWN;
     }
 
     /** Runs one round of the election. The stage completes with null if another round is needed. */
@@ -77,7 +70,7 @@ final class LayoutElection {
     private synchronized @Nullable ShareLayout decideFromVotes(List<Vote> votes) {
         if (votes.contains(Vote.STRIPES)) {
             layout = ShareLayout.STRIPES;
-        } else if (votes.contains(Vote.RANGES) || keepsRollback) {
+        } else if (votes.contains(Vote.RANGES)) {
             layout = ShareLayout.RANGES;
         } else if (!votes.contains(Vote.UNKNOWN)) {
             layout = ShareLayout.STRIPES;

@@ -25,7 +25,6 @@ import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -111,15 +110,7 @@ final class NodeConsumerHost implements ConsumerHost {
 
     @Override
     public LayoutElection newElection() {
-        return new LayoutElection(keepsRollback());
-    }
-
-    @Override
-    public Optional<String> whySkipsCannotBeStored() {
-        return keepsRollback()
-                ? Optional.of("muster.keep-rollback is on, and the previous release may not support skipped events;"
-                        + " turn it off on all nodes first")
-                : Optional.empty();
+        return new LayoutElection();
     }
 
     @Override

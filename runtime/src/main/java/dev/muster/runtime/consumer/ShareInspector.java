@@ -28,7 +28,7 @@ final class ShareInspector {
     @GuardedBy("this")
     private @Nullable CompletableFuture<Finding> next;
 
-    /** A share's report, and its unread events if it is held and has reported its position. */
+    /** A share's report, and its unread events if it is held. */
     record Finding(StatusReport report, Optional<UnreadEvents> unread) {
         boolean isStriped() {
             return report.position()
@@ -111,13 +111,14 @@ final class ShareInspector {
     }
 
     private CompletableFuture<Finding> scanIfHeld(StatusReport report) {
-        if (!report.isHeld() || report.position().isEmpty()) {
+        if (!report.isHeld()) {
             scanner = null;
             return CompletableFuture.completedFuture(new Finding(report, Optional.empty()));
         }
         BacklogScanner known = scanner;
         BacklogScanner current = known == null ? new BacklogScanner(consumer, shareId.index()) : known;
         scanner = current;
-        return current.scan(report.position().get()).thenApply(unread -> new Finding(report, Optional.of(unread)));
+        return current.scan(report.position().orElseThrow())
+                .thenApply(unread -> new Finding(report, Optional.of(unread)));
     }
 }

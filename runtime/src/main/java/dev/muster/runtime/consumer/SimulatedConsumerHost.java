@@ -16,7 +16,6 @@ import dev.muster.sharding.testkit.simulation.StoredEntity;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -114,11 +113,6 @@ final class SimulatedConsumerHost implements ConsumerHost {
     @Override
     public LayoutElection newElection() {
         return LayoutElection.decided(ShareLayout.STRIPES);
-    }
-
-    @Override
-    public Optional<String> whySkipsCannotBeStored() {
-        return Optional.empty();
     }
 
     @Override

@@ -6,7 +6,6 @@ import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -28,9 +27,6 @@ public record OverloadCounts(
         long handedBackRequests,
         long senderPauses,
         Map<String, Long> waitingTells) {
-    public OverloadCounts {
-        waitingTells = Objects.requireNonNullElse(waitingTells, Map.of()); // An earlier release reports none.
-    }
 
     /** Reads the counts in constant time. */
     public static OverloadCounts read(ClassicActorSystemProvider system) {

@@ -45,7 +45,7 @@ public record StreamClient(Function<String, @Nullable String> headers, Function<
         return served.open(lastEventId(), marking());
     }
 
-    /** A page cannot set the header on a new {@code EventSource}. The script sends the source apart, where older nodes ignore it. */
+    /** A page cannot set the header on a new {@code EventSource}. The script sends the source in a parameter of its own. */
     private @Nullable String lastEventId() {
         String header = headers.apply("Last-Event-ID");
         String id = header != null ? header : query.apply("lastEventId");
@@ -55,9 +55,8 @@ public record StreamClient(Function<String, @Nullable String> headers, Function<
 
     private SourceMarks.Frequency marking() {
         String accept = headers.apply("Accept");
-        if (accept != null && accept.contains("; muster-")) {
-            // An earlier version of the script would take the mark for a position.
-            return accept.contains("muster-source=1") ? SourceMarks.Frequency.ONCE : SourceMarks.Frequency.NEVER;
+        if (accept != null && accept.contains("; muster-source=1")) {
+            return SourceMarks.Frequency.ONCE;
         }
         return isBrowser() ? SourceMarks.Frequency.ALWAYS : SourceMarks.Frequency.NEVER;
     }

@@ -140,16 +140,13 @@ class SettingsReaderTest {
     }
 
     @Test
-    void a_seed_with_an_invalid_host_name_is_skipped_if_another_seed_is_valid() {
+    void a_seed_with_an_invalid_host_name_is_refused_beside_a_valid_one() {
         Config mixed = ConfigFactory.parseString("muster.seeds = [\"app_1:7355\", \"127.0.0.1:7356\"]");
-        Config alone = ConfigFactory.parseString("muster.seeds = [\"app_1:7355\"]");
 
-        NodeSettings settings = SettingsReader.read(reader.merge(mixed.withFallback(NAME), NOTHING, Map.of()), null);
-
-        assertThat(settings.network().seeds()).containsExactly("127.0.0.1:7356");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> SettingsReader.read(reader.merge(alone.withFallback(NAME), NOTHING, Map.of()), null))
-                .withMessageContaining("no underscore");
+                .isThrownBy(() -> SettingsReader.read(reader.merge(mixed.withFallback(NAME), NOTHING, Map.of()), null))
+                .withMessageContaining("no underscore")
+                .withMessageContaining("app_1:7355");
     }
 
     @ParameterizedTest(name = "{0} => {1}")

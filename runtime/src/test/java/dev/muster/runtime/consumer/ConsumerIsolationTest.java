@@ -164,13 +164,10 @@ class ConsumerIsolationTest {
     @Test
     void an_existing_consumer_keeps_its_offsets_and_switches_to_stripes_on_reset() {
         AtomicInteger calls = new AtomicInteger();
-        try (Node node =
-                billing(calls).settings(Map.of("muster.keep-rollback", true)).start()) {
-            // Simulates an earlier reset that reached only some of the shares.
+        try (Node node = billing(calls).start()) {
             get(node.consumer("bills").pause());
-            for (int share = 0; share < ShareId.SHARE_COUNT; share += 2) {
-                node.entity(ConsumerShare.class, "bills|Order|" + share).await(new ConsumerShare.SetBack());
-            }
+            NodeAccess.components(node).feature(Consumers.class).attach(RangesHost.of(node));
+            get(node.consumer("bills").reset());
             get(node.consumer("bills").resume());
             addToOrders(node, 30);
             until(() -> bill(node) == 30);

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.persistence.Slices;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.NodeAccess;
 import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.EntitySettings;
@@ -15,7 +14,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +49,6 @@ class ConsumerShareTest {
     static void start(@TempDir Path data) {
         node = Node.named("demo")
                 .data(data)
-                .settings(Map.of("muster.keep-rollback", true)) // Keeps the share layout at RANGES.
                 .entity(Order.class, Order::new, EntitySettings.defaults().withAskTimeout(PATIENCE))
                 .consumer("peers", Order.class, (event, to) -> {})
                 .start();
@@ -78,7 +75,7 @@ class ConsumerShareTest {
 
     private void open(ConsumerDefinition<?> definition) {
         Consumers consumers = new Consumers(List.of(definition));
-        consumers.attach(NodeAccess.components(node).services());
+        consumers.attach(RangesHost.of(node));
         ShareId shareId = new ShareId("mails|Order", Slices.of("Order|o1") * ShareId.SHARE_COUNT / Slices.COUNT);
         share = EntityKit.of(
                 () -> {

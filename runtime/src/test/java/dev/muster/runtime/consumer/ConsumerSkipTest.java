@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Callable;
@@ -134,15 +133,12 @@ class ConsumerSkipTest {
     @Test
     @Tag("slow")
     @Tag("real-time")
-    void a_skip_is_refused_while_a_rollback_must_stay_possible() {
-        try (Node node = shop().settings(Map.of("muster.keep-rollback", true)).start()) {
+    void a_stall_keeps_its_start_while_its_attempts_are_counted() {
+        try (Node node = shop().start()) {
             EventConsumer mails = node.consumer("mails");
             add(node, -1);
             StalledShare first = awaitStall(mails, 1);
 
-            assertThatThrownBy(() -> join(mails.skip("o1", 1))).hasMessageContaining("muster.keep-rollback is on");
-
-            assertThat(skippedKeys(mails)).isEmpty();
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(NodeAccess.components(node)
                                     .feature(Consumers.class)

@@ -11,18 +11,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class LayoutElectionTest {
-    @ParameterizedTest(name = "keep-rollback {0}, another share votes {1}: {2}")
-    @CsvSource({
-        "false, FREE, STRIPES",
-        "false, UNKNOWN,",
-        "false, RANGES, RANGES",
-        "false, STRIPES, STRIPES",
-        "true, UNKNOWN, RANGES",
-        "true, STRIPES, STRIPES"
-    })
-    void the_votes_of_the_shares_determine_the_layout(
-            boolean keepsRollback, Vote other, @Nullable ShareLayout expected) {
-        LayoutElection election = new LayoutElection(keepsRollback);
+    @ParameterizedTest(name = "another share votes {0}: {1}")
+    @CsvSource({"FREE, STRIPES", "UNKNOWN,", "RANGES, RANGES", "STRIPES, STRIPES"})
+    void the_votes_of_the_shares_determine_the_layout(Vote other, @Nullable ShareLayout expected) {
+        LayoutElection election = new LayoutElection();
 
         assertThat(election.runRound(() -> completedFuture(List.of(Vote.FREE, other))))
                 .isCompletedWithValue(expected);
@@ -30,7 +22,7 @@ class LayoutElectionTest {
 
     @Test
     void a_share_votes_free_only_after_reading_its_offset() {
-        LayoutElection election = new LayoutElection(false);
+        LayoutElection election = new LayoutElection();
         assertThat(election.currentVote()).isEqualTo(Vote.UNKNOWN);
 
         election.onOffsetRead(null);

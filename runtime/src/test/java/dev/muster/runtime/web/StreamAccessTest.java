@@ -194,12 +194,6 @@ class StreamAccessTest {
     }
 
     @Test
-    void an_earlier_script_gets_only_plain_positions() throws IOException {
-        assertThat(firstMarkOfAnn("Accept: text/event-stream; muster-fallback=offer"))
-                .isEqualTo("2");
-    }
-
-    @Test
     void a_program_gets_only_plain_positions() throws IOException {
         serve("feed", "ann");
 

@@ -52,11 +52,6 @@ public final class WorkflowType implements ProcessType {
                 || (subject.contains(" Workflow.") && !subject.endsWith(" " + START_REQUEST));
     }
 
-    /** Returns whether a schema is from a version of Muster that stores loops, branches and children. */
-    static boolean supportsGraphs(EntitySchema schema) {
-        return schema.hasRecord("Workflow.Flow");
-    }
-
     PlanCodec planCodec() {
         PlanCodec cached = planCodec;
         if (cached == null) {

@@ -57,9 +57,6 @@ final class Custody {
         if (item instanceof StreamItem.HandedBack returned && returned.isTell()) {
             return tellIn(returned.delivery());
         }
-        if (item instanceof StreamItem.ReturnedTell returned) {
-            return tellIn(returned.delivery());
-        }
         return item instanceof RequestDelivery delivery ? idIn((EncodedValue) delivery.request()) : null;
     }
 

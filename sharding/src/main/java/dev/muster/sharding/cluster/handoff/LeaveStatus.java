@@ -15,7 +15,7 @@ public record LeaveStatus(
         Stage stage, Map<String, List<Integer>> handedOff, long idleVersion, long question, long answer) {
     public static final long BUSY = 0;
 
-    /** The only status that a node of the previous release sends. */
+    /** The only status of a node of 846288a6, which sends it when it is refused and has to leave. */
     public static final LeaveStatus UNCOORDINATED = new LeaveStatus(Stage.UNCOORDINATED, Map.of(), BUSY, 0, 0);
 
     /** How far the leave has come. The order is that of the wire codes. */

@@ -23,7 +23,6 @@ import org.apache.pekko.cluster.Member;
  * only while no older host has another separator. Members never become older, so this holds for as long as it runs.
  */
 public final class PlacementRoles {
-    /** The prefix alone is a role too. The previous release takes a member without it to lack placement keys. */
     private static final String PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "placement:";
 
     private static final Comparator<Member> OLDEST_FIRST = Comparator.comparingInt(Members::upNumber)
@@ -37,7 +36,7 @@ public final class PlacementRoles {
      * @throws IllegalArgumentException if a type has an invalid placement key
      */
     public static SortedSet<String> toRoles(Collection<EntityType<?>> types) {
-        SortedSet<String> roles = new TreeSet<>(Set.of(PREFIX));
+        SortedSet<String> roles = new TreeSet<>();
         for (EntityType<?> type : types) {
             TypePlacement placement = TypePlacement.declaredBy(type.type());
             if (!placement.equals(TypePlacement.NONE)) {

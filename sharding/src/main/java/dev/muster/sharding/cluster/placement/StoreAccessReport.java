@@ -21,7 +21,7 @@ public record StoreAccessReport(List<String> blockedTypes) implements Envelope, 
     }
 
     /**
-     * Returns the report of a host that has not been ready yet. Preview 6 takes it for a lost store. Each has another number,
+     * Returns the report of a host that has not been ready yet. Each has another number,
      * because equal reports would add up to an evacuation there.
      */
     static StoreAccessReport unready(Collection<String> hostedTypes, long number) {

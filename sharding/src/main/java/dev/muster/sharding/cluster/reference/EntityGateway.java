@@ -61,7 +61,7 @@ public interface EntityGateway extends AskTarget {
 
     ShardingStats counters();
 
-    TellRetrier tellRetrier();
+    TellReplyTo tellReplyTo();
 
     Subscriptions subscriptions();
 

@@ -401,14 +401,14 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         String trace = gateway.observer().traceTell(id, request.getClass());
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
-                        ? new ActivationTell(gateway.tellRetrier(), sender.activationTellWithdrawal())
-                        : gateway.tellRetrier();
+                        ? new ActivationTell(sender.activationTellWithdrawal())
+                        : gateway.tellReplyTo();
         RequestDelivery delivery = gateway.typeContext()
                 .toDelivery(id, gateway.typeContext().toLocalPayload(request), replyTo, null, trace)
                 .withContext(contextToSend())
                 .withSender(from);
         boolean isDeferred = sender != null && sender.tryDeferRequest(() -> sendDeferred(delivery));
-        if (!isDeferred && !gateway.tellRetrier().tryQueueBehindReturned(delivery)) {
+        if (!isDeferred) {
             send(delivery);
         }
     }
@@ -453,13 +453,10 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             return;
         }
         try {
-            if (gateway.tellRetrier().tryQueueBehindReturned(delivery)) {
-                return;
-            }
             Activation previous = cachedActivation;
             cache(route.sendFromHandler(delivery, previous), previous);
         } catch (Overloaded | NotOwner | UnserializableMessage rejected) {
-            gateway.tellRetrier().recordDropped(String.valueOf(rejected.getMessage()));
+            gateway.tellReplyTo().recordDropped(String.valueOf(rejected.getMessage()));
         }
     }
 

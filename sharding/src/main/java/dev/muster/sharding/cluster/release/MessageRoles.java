@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /** The cluster roles with which a member advertises the messages that it accepts. */
 public final class MessageRoles {
-    /** The previous release delays every request that has a context while a member lacks this role. */
+    /** A node of 439c92586 makes a member leave if it lacks this role. */
     public static final String CONTEXT_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "request-contexts";
 
     private static final String LIMIT_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "takes:";

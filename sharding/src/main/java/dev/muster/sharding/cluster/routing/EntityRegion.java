@@ -13,7 +13,7 @@ import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.reference.EntityGateway;
-import dev.muster.sharding.cluster.reference.TellRetrier;
+import dev.muster.sharding.cluster.reference.TellReplyTo;
 import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.core.entity.DeclaredQueries;
 import dev.muster.sharding.core.entity.EntityTypeContext;
@@ -72,7 +72,7 @@ public final class EntityRegion implements EntityGateway {
     private final CompletableFuture<ActorRef> pekkoRegion = new CompletableFuture<>();
     private final AtomicReference<@Nullable CompletableFuture<Map<String, ShardLocation>>> pendingLocationQuery =
             new AtomicReference<>();
-    private final TellRetrier tellRetrier = new TellRetrier(this);
+    private final TellReplyTo tellReplyTo = new TellReplyTo(this);
     private volatile boolean isRegistered;
 
     /**
@@ -243,8 +243,8 @@ public final class EntityRegion implements EntityGateway {
 
     /** Returns the reply target for tells sent from this node. */
     @Override
-    public TellRetrier tellRetrier() {
-        return tellRetrier;
+    public TellReplyTo tellReplyTo() {
+        return tellReplyTo;
     }
 
     HeldMessages newHeldMessages() {

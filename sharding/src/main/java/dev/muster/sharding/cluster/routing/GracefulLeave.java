@@ -225,7 +225,6 @@ public final class GracefulLeave {
             tellRegion(request.typeName(), ShardRegion.gracefulShutdownInstance());
         } else if (output instanceof Output.RefuseNewWork) {
             conditions.awaitCurrentSenders();
-            node.regions().forEach(region -> region.tellRetrier().onLeaving());
             node.transport().sendPausedTells();
         } else if (output instanceof Output.PassivateEntities) {
             node.runningShards().passivateEntities();

@@ -148,8 +148,6 @@ final class LeaveConditions implements NodeLeave.Conditions {
     public boolean hasUndeliveredWork() {
         return routersWithSenders.get() > 0
                 || holdsAny(RequestDelivery::outlivesSender)
-                || node.regions().stream()
-                        .anyMatch(region -> region.tellRetrier().hasWaitingTells())
                 || node.senderHandOff().isAwaited()
                 || otherMembers(member -> true).stream()
                         .anyMatch(member -> node.streamsTo(member).undeliveredWorkCount() > 0);

@@ -82,7 +82,7 @@ final class QueueHandBack {
 
     private void move(RequestDelivery delivery, RequestObstacle obstacle) {
         if (obstacle == RequestObstacle.SENDER_GONE) { // No later request can overtake it.
-            takeBackLocally(delivery.withReplyTo(router.region().tellRetrier()));
+            takeBackLocally(delivery.withReplyTo(router.region().tellReplyTo()));
         } else if (delivery.replyTo() instanceof RemoteSender sender) {
             unconfirmed.add(new Stream(sender.from(), sender.stream()));
             sender.handBack(router.shard().number(), epoch, delivery);

@@ -427,7 +427,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     private void refuse(RequestDelivery delivery, RequestObstacle obstacle, String text) {
         assert obstacle.fateOf(delivery.isTell()) == RequestObstacle.Fate.REFUSED : obstacle;
         if (delivery.replyTo().isOneWay()) {
-            region.tellRetrier().recordDropped(text);
+            region.tellReplyTo().recordDropped(text);
         }
         delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
     }

@@ -20,6 +20,7 @@ import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.cluster.transport.TransportHandler;
+import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.observation.Observers;
@@ -29,7 +30,6 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EndedAttempt;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.threads.Platform;
-import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,7 +58,7 @@ import org.slf4j.Logger;
  * The sharding state that all entity types on one node share: the node's identity and lease, its regions, the transport
  * to other nodes, and the {@link ShardControlActor}. Thread safe.
  */
-public final class ShardingNode implements TransportHandler, WorkflowFeatures, EntityGateway.Directory {
+public final class ShardingNode implements TransportHandler, ClusterFeatures, EntityGateway.Directory {
     /** The maximum interval between a sender's locate requests for a shard. */
     static final Duration MAX_LOCATE_BACKOFF = Duration.ofSeconds(1);
     /** The attempt number of a locate request that only starts its shard. */
@@ -404,7 +404,7 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     public void onHandedBack(NodeId from, StreamItem.HandedBack request) {
         router(request.delivery().entityType(), request.shard()).ifPresent(router -> {
             RequestDelivery delivery = request.isTell()
-                    ? request.delivery().withReplyTo(router.region().tellRetrier())
+                    ? request.delivery().withReplyTo(router.region().tellReplyTo())
                     : asks.takeBack(request.correlationId());
             if (delivery == null && asks.idempotentCalls().isAwaited(request.delivery())) {
                 delivery = request.delivery().withReplyTo(EndedAttempt.INSTANCE);
@@ -445,14 +445,6 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     }
 
     @Override
-    public void onTellReturned(RequestDelivery delivery, String reason) {
-        EntityRegion region = regions.get(delivery.entityType());
-        if (region != null) {
-            region.tellRetrier().requestRetry(delivery, reason);
-        }
-    }
-
-    @Override
     public void onReply(long correlationId, EncodedReply answer) {
         asks.onRemoteReply(correlationId, answer);
     }
@@ -460,12 +452,6 @@ public final class ShardingNode implements TransportHandler, WorkflowFeatures, E
     @Override
     public int maxMessageBytesOf(NodeId node) {
         return MessageRoles.maxMessageBytes(rolesOf(node));
-    }
-
-    /** The oldest version of Muster cannot read stored trace contexts, and an operator may want to return to it. */
-    @Override
-    public boolean supportsStoredTraces() {
-        return !keepsRollback;
     }
 
     @Override

@@ -83,11 +83,6 @@ final class BatchDispatcher implements StreamItemCodec.Handler {
     }
 
     @Override
-    public void onTellReturned(StreamItem.ReturnedTell returnedTell) {
-        dispatchSafely(() -> transport.handler().onTellReturned(returnedTell.delivery(), returnedTell.reason()));
-    }
-
-    @Override
     public void onHandedBack(StreamItem.HandedBack request) {
         dispatchSafely(() -> transport.handler().onHandedBack(from, request));
     }

@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
@@ -231,26 +230,17 @@ public final class OutboundStream implements Runnable {
 
     /** Enqueues a reply, or drops it if the queued replies are far beyond their share of the memory budget. */
     public void sendReply(long correlationId, EncodedReply answer) {
-        enqueueOrDrop(new StreamItem.Reply(correlationId, answer), transport.counters().unsentReplies);
-    }
-
-    /** Enqueues a tell to be returned to the node that sent it, or drops it like a reply. */
-    void returnTell(RequestDelivery tell, String reason) {
-        enqueueOrDrop(new StreamItem.ReturnedTell(tell, reason), transport.counters().undeliveredRequests);
-    }
-
-    private void enqueueOrDrop(StreamItem reply, LongAdder dropped) {
         if (!unsent.mustDropReply()) {
-            enqueue(reply);
+            enqueue(new StreamItem.Reply(correlationId, answer));
             return;
         }
-        dropped.increment();
+        transport.counters().unsentReplies.increment();
         long nowNanos = nanoTime();
         long dueNanos = nextDropWarningNanos.get();
         if (nowNanos - dueNanos >= 0
                 && nextDropWarningNanos.compareAndSet(dueNanos, nowNanos + DROP_WARNING_INTERVAL.toNanos())) {
             LOG.warn(
-                    "Dropping replies and returned tells for [{}], because the queued ones exceed the memory budget."
+                    "Dropping replies for [{}], because the queued ones exceed the memory budget."
                             + " Check that node and the network, or raise muster.memory-budget",
                     destination.node());
         }

@@ -87,7 +87,7 @@ final class RemoteReceiver {
         } else if (item instanceof StreamItem.HandedBack returned && returned.isTell()) {
             // Its sender has never got it back, so this node passes it on.
             transport.handler().onHandedBack(transport.self(), returned);
-        } else if (item instanceof StreamItem.ReturnedTell || item instanceof StreamItem.HandedBack) {
+        } else if (item instanceof StreamItem.HandedBack) {
             transport.counters().undeliveredRequests.increment();
         }
     }

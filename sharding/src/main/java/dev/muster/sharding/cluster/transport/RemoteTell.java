@@ -4,20 +4,12 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.foundation.request.OneWayReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 
-/**
- * The reply target for tells from another node. It returns a tell that must be retried on the stream with the same
- * number. Thread safe.
- */
+/** The reply target for tells from another node. It hands a tell back on the stream with the same number. Thread safe. */
 record RemoteTell(StreamTransport transport, NodeId from, int stream) implements OneWayReplyTo, RemoteSender {
     @Override
     public void handBack(int shard, long epoch, RequestDelivery delivery) {
         transport
                 .streamsTo(from)
                 .send(stream, new StreamItem.HandedBack(shard, epoch, delivery, StreamItemCodec.NO_CORRELATION_ID));
-    }
-
-    @Override
-    public void requestRetry(RequestDelivery request, String reason) {
-        transport.streamsTo(from).streamAt(stream).returnTell(request, reason);
     }
 }

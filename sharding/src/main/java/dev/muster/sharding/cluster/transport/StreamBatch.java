@@ -25,11 +25,6 @@ public record StreamBatch(
         Cbor items,
         long round)
         implements Envelope {
-    /**
-     * Sessions start at this number. With a lower one, the previous release assumes that the sender cannot resend, and
-     * acknowledges lost batches.
-     */
-    static final long FIRST_RESENDING_SESSION = 1L << 40;
 
     /** Creates a batch of the first round. */
     public StreamBatch(

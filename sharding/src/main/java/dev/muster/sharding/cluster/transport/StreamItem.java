@@ -1,6 +1,5 @@
 package dev.muster.sharding.cluster.transport;
 
-import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -50,21 +49,6 @@ public sealed interface StreamItem {
         }
     }
 
-    /** A tell that is returned to its sender because it cannot be executed yet. */
-    record ReturnedTell(RequestDelivery delivery, String reason) implements StreamItem {
-        /** Short enough that the item still fits in a frame with a request of the maximum size. */
-        private static final int MAX_REASON_LENGTH = 500;
-
-        public ReturnedTell {
-            reason = Unicode.truncate(reason, MAX_REASON_LENGTH);
-        }
-
-        @Override
-        public int payloadBytes() {
-            return payloadBytesOf(delivery);
-        }
-    }
-
     /** Follows the last request that is sent to a shard in an ownership epoch. */
     record FlushMarker(String entityType, int shard, long epoch, long round) implements Marker {}
 
@@ -108,7 +92,7 @@ public sealed interface StreamItem {
         }
     }
 
-    /** Reports how far the sending node's leave has come. The previous release reads only that it is leaving. */
+    /** Reports how far the sending node's leave has come. */
     record Leaving(LeaveStatus status) implements StreamItem {
         @Override
         public int payloadBytes() {

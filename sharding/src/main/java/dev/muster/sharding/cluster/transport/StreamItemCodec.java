@@ -45,7 +45,7 @@ public final class StreamItemCodec {
     private static final int REQUEST = 1;
     private static final int REPLY = 2;
     private static final int FLUSH_MARKER = 3;
-    private static final int RETURNED_TELL = 4;
+    // Kind 4 is retired.
     private static final int CHUNK = 5;
     private static final int IDEMPOTENT_REQUEST = 6;
     private static final int OUTBOX_MESSAGE = 7;
@@ -87,8 +87,6 @@ public final class StreamItemCodec {
         void onReply(StreamItem.Reply reply);
 
         void onFlushMarker(StreamItem.FlushMarker flushMarker);
-
-        void onTellReturned(StreamItem.ReturnedTell returnedTell);
 
         void onHandedBack(StreamItem.HandedBack request);
 
@@ -138,13 +136,6 @@ public final class StreamItemCodec {
                     .writeVarint(flushMarker.shard())
                     .writeVarint(flushMarker.epoch())
                     .writeVarint(flushMarker.round());
-        } else if (item instanceof StreamItem.ReturnedTell returnedTell) {
-            RequestDelivery delivery = returnedTell.delivery();
-            out.writeString(delivery.entityType())
-                    .writeString(delivery.entityId())
-                    .writeString(returnedTell.reason());
-            WireFields.write(delivery.encodeRequest(protocols), out);
-            writeTrace(delivery, out);
         } else if (item instanceof StreamItem.HandedBack request) {
             writeHandedBack(request, protocols, out);
         } else if (item instanceof StreamItem.HandBackMarker marker) {
@@ -194,10 +185,7 @@ public final class StreamItemCodec {
     }
 
     private static RequestContext contextOf(StreamItem item) {
-        if (item instanceof StreamItem.OfEntity request) {
-            return request.delivery().context();
-        }
-        return item instanceof StreamItem.ReturnedTell tell ? tell.delivery().context() : RequestContext.empty();
+        return item instanceof StreamItem.OfEntity request ? request.delivery().context() : RequestContext.empty();
     }
 
     private static void writeHandedBack(StreamItem.HandedBack request, ProtocolRegistry protocols, FrameWriter out) {
@@ -357,11 +345,6 @@ public final class StreamItemCodec {
                 in.endSection(end);
                 handler.onFlushMarker(flushMarker);
             }
-            case RETURNED_TELL -> {
-                StreamItem.ReturnedTell returnedTell = readReturnedTell(in, end, context);
-                in.endSection(end);
-                handler.onTellReturned(returnedTell);
-            }
             case HANDED_BACK -> {
                 StreamItem.HandedBack request = readHandedBack(in, end, context);
                 in.endSection(end);
@@ -445,17 +428,6 @@ public final class StreamItemCodec {
                 new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
     }
 
-    private static StreamItem.ReturnedTell readReturnedTell(FrameReader in, int end, RequestContext context) {
-        String entityType = WireFields.readName(in);
-        String entityId = WireFields.readName(in);
-        String reason = WireFields.readText(in);
-        EncodedValue request = WireFields.readEncoded(in);
-        return new StreamItem.ReturnedTell(
-                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, null, readTrace(in, end))
-                        .withContext(context),
-                reason);
-    }
-
     private static int kindOf(StreamItem item) {
         if (item instanceof StreamItem.Request request) {
             DeliveryKey key = request.delivery().key();
@@ -466,9 +438,6 @@ public final class StreamItemCodec {
                 return POLL;
             }
             return key instanceof SettlementQueryKey ? SETTLEMENT_QUERY : key == null ? REQUEST : IDEMPOTENT_REQUEST;
-        }
-        if (item instanceof StreamItem.ReturnedTell) {
-            return RETURNED_TELL;
         }
         if (item instanceof StreamItem.HandedBack) {
             return HANDED_BACK;

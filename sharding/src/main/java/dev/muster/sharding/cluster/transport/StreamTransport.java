@@ -50,7 +50,7 @@ public final class StreamTransport implements Extension {
     private final Executor replyExecutor;
     private final ActorRef creditActor;
     private final OnDemandTimer tickTimer;
-    private final AtomicLong lastSession = new AtomicLong(StreamBatch.FIRST_RESENDING_SESSION);
+    private final AtomicLong lastSession = new AtomicLong();
     private final Map<NodeId, OutboundStreams> streams = new ConcurrentHashMap<>();
     /**
      * A copy-on-write set. It is replaced under this object's lock, which also guards changes to the map of streams.

@@ -45,9 +45,6 @@ public interface TransportHandler {
         return false;
     }
 
-    /** Handles a tell from this node that the receiver cannot execute yet. Called on the reply executor. */
-    void onTellReturned(RequestDelivery delivery, String reason);
-
     /**
      * Handles the reply to an ask from this node. Called on the reply executor, sequentially for the replies of one
      * batch.

@@ -33,8 +33,7 @@ final class UndeliveredWork {
     private static boolean isTell(StreamItem item) {
         return item instanceof StreamItem.Request request
                 ? request.delivery().replyTo().isOneWay()
-                : item instanceof StreamItem.ReturnedTell
-                        || (item instanceof StreamItem.HandedBack returned && returned.isTell());
+                : item instanceof StreamItem.HandedBack returned && returned.isTell();
     }
 
     int count() {

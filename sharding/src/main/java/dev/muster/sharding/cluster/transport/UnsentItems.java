@@ -29,7 +29,6 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
 
     private final MemoryBudget budget;
     private final Account requests = new Account(MemoryUse.UNSENT_REQUESTS);
-    /** Replies and returned tells. */
     private final Account replies = new Account(MemoryUse.UNSENT_REPLIES);
     /** Markers and handed-back requests, which are never refused and take no room from the stream's own requests. */
     private final Account handOffs = new Account(MemoryUse.UNSENT_REQUESTS);
@@ -86,8 +85,6 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
             return request.delivery().estimatedBytes();
         } else if (item instanceof StreamItem.Reply reply) {
             return REPLY_BYTES + reply.answer().text().length() + reply.payloadBytes();
-        } else if (item instanceof StreamItem.ReturnedTell returned) {
-            return returned.delivery().estimatedBytes() + returned.reason().length();
         }
         return 0;
     }
@@ -208,7 +205,7 @@ final class UnsentItems implements SendSequencer.ThrottleListener {
         if (item instanceof StreamItem.Request) {
             return requests;
         }
-        return item instanceof StreamItem.Reply || item instanceof StreamItem.ReturnedTell ? replies : handOffs;
+        return item instanceof StreamItem.Reply ? replies : handOffs;
     }
 
     private static long wholeBlocks(long bytes) {

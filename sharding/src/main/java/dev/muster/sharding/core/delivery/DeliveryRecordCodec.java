@@ -30,7 +30,7 @@ import java.util.List;
  * Encodes and decodes a {@link DeliveryRecord}. There are two formats. The older one contains only stored replies, and
  * members that do not support entries can read it. The newer one appends the entries.
  *
- * <p>A request context is stored as the removals of two reminders, which Preview 5 ignores. The first has
+ * <p>A request context is stored as the removals of two reminders. The first has
  * the empty name, which no application can use, and the name of the second contains the context. They precede the
  * message or reminder to which the context belongs, or stand alone for a {@link DeliveryEntry.ProcessContext}. That
  * release must encode a record that it has decoded to the same bytes, because it applies a workflow's patches to them.

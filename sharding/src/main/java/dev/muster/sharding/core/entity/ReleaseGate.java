@@ -1,6 +1,5 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
@@ -16,19 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReleaseGate {
     private ReleaseGate() {}
-
-    /**
-     * Checks that every release can continue from a state, if it is that of a process.
-     *
-     * @throws ReleaseMismatchException when the write has to wait until the rollout is over
-     */
-    static void checkState(EntityTypeContext typeContext, Object state) {
-        if (state instanceof ProcessState process) {
-            typeContext
-                    .features()
-                    .checkProcessState(process, typeContext.rollout().readerSchema());
-        }
-    }
 
     /**
      * Checks the messages and reminders that a handler created. Those that are only stored again were checked before.

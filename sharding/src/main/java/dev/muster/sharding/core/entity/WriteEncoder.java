@@ -8,7 +8,6 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
-import dev.muster.sharding.foundation.observation.TraceContext;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +44,6 @@ final class WriteEncoder {
             return storage.persist(persist.events(), stored, () -> prepareDeliveryChanges(turn, toApply));
         }
         if (effect instanceof BehaviorOutput.Save save) {
-            ReleaseGate.checkState(typeContext, save.state());
             return storage.save(save.state(), () -> prepareFullDeliveryState(turn));
         }
         if (effect instanceof BehaviorOutput.StoreDeliveryState) {
@@ -79,7 +77,6 @@ final class WriteEncoder {
         String trace = turn.observation().beginWrite();
         if (!behavior.pendingDeliveryEntries().isEmpty()) {
             typeContext.requireJournalFence();
-            trace = trace.isEmpty() || typeContext.features().supportsStoredTraces() ? trace : TraceContext.NONE;
         }
         DeliveryTracker tracker = behavior.pendingDeliveryEntries().isEmpty()
                 ? instance.trackerIfPresent()

@@ -8,7 +8,7 @@ package dev.muster.sharding.foundation.request;
  *     restart without a backoff, which would multiply the tells too. It must not refer to the sender, whose state a
  *     queued tell would then keep in memory
  */
-public record ActivationTell(OneWayReplyTo retrier, Withdrawal withdrawal) implements OneWayReplyTo {
+public record ActivationTell(Withdrawal withdrawal) implements OneWayReplyTo {
     /** Is shared by the tells of one instance. Not thread safe; it is confined to the entity's mailbox. */
     public static final class Withdrawal {
         private boolean isWithdrawn;
@@ -20,10 +20,5 @@ public record ActivationTell(OneWayReplyTo retrier, Withdrawal withdrawal) imple
 
     public static boolean isWithdrawn(RequestDelivery delivery) {
         return delivery.replyTo() instanceof ActivationTell tell && tell.withdrawal.isWithdrawn;
-    }
-
-    @Override
-    public void requestRetry(RequestDelivery tell, String reason) {
-        retrier.requestRetry(tell, reason);
     }
 }

@@ -13,7 +13,4 @@ public enum EndedAttempt implements OneWayReplyTo {
     public boolean isFinished() {
         return true;
     }
-
-    @Override
-    public void requestRetry(RequestDelivery request, String reason) {}
 }

@@ -47,15 +47,9 @@ public final class FailureCodec {
     private static final String EVICTED = " requests waiting for a deferred reply";
     private static final Pattern PROBES = Pattern.compile(" \\[waits for ([0-9a-f]{1,16}(?: [0-9a-f]{1,16}){0,31})]$");
 
-    /** The wording of earlier releases, which is only decoded. */
-    private static final String LEGACY_EVICTED = " requests to answer later";
-
-    private static final List<String> LEGACY_RETURNS =
-            List.of("has not answered before it left memory", "cannot store yet what it would answer with");
-
     /** The endings of the texts that return a parked request. Each follows the entity's label. */
-    private static final List<String> RETURN_ENDINGS = Stream.concat(
-                    Arrays.stream(ReturnCause.values()).map(cause -> cause.text), LEGACY_RETURNS.stream())
+    private static final List<String> RETURN_ENDINGS = Arrays.stream(ReturnCause.values())
+            .map(cause -> cause.text)
             .flatMap(text -> Stream.of("] " + text, "] " + text + NOTHING_DONE))
             .toList();
 
@@ -215,10 +209,7 @@ public final class FailureCodec {
             case UNSERIALIZABLE -> new RequestFailure(FailureReason.UNSERIALIZABLE, UNKNOWN, text, null);
             case OVERLOADED ->
                 new RequestFailure(
-                        FailureReason.OVERLOADED,
-                        unknownIf(text.endsWith(EVICTED) || text.endsWith(LEGACY_EVICTED)),
-                        text,
-                        decodeProbes(text));
+                        FailureReason.OVERLOADED, unknownIf(text.endsWith(EVICTED)), text, decodeProbes(text));
             case NOT_OWNER, NOT_YET ->
                 new RequestFailure(
                         status == ReplyStatus.NOT_OWNER && text.endsWith(OVERTAKEN)

@@ -3,10 +3,7 @@ package dev.muster.sharding.foundation.request;
 import dev.muster.membership.NodeId;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The reply target of a tell. It discards all replies and failures; an implementation handles only requests that must
- * be retried.
- */
+/** The reply target of a request for which no caller waits, such as a tell. It discards all replies and failures. */
 public interface OneWayReplyTo extends ReplyTo {
     @Override
     default long correlationId() {
@@ -39,4 +36,8 @@ public interface OneWayReplyTo extends ReplyTo {
 
     @Override
     default void fail(ReplyStatus status, String text) {}
+
+    /** A tell is never returned for a retry, because it waits at its entity. */
+    @Override
+    default void requestRetry(RequestDelivery request, String reason) {}
 }

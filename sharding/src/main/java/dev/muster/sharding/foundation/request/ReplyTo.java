@@ -47,9 +47,6 @@ public interface ReplyTo {
 
     /** Discards every reply and never retries. */
     enum Ignore implements OneWayReplyTo {
-        INSTANCE;
-
-        @Override
-        public void requestRetry(RequestDelivery request, String reason) {}
+        INSTANCE
     }
 }

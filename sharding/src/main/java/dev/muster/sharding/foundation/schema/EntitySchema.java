@@ -355,10 +355,6 @@ public final class EntitySchema {
         return current == null ? legacyRequests.get(name) : current;
     }
 
-    public boolean hasRecord(String name) {
-        return records.containsKey(name);
-    }
-
     public boolean hasRequest(String name) {
         return requests.containsKey(name);
     }

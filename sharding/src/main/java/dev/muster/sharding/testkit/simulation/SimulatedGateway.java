@@ -3,7 +3,7 @@ package dev.muster.sharding.testkit.simulation;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.cluster.reference.EntityGateway;
-import dev.muster.sharding.cluster.reference.TellRetrier;
+import dev.muster.sharding.cluster.reference.TellReplyTo;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.ShardingStats;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedGateway implements EntityGateway, EntityGateway.Route {
     private final SimulatedNode node;
     private final EntityTypeContext typeContext;
-    private final TellRetrier tellRetrier = new TellRetrier(this);
+    private final TellReplyTo tellReplyTo = new TellReplyTo(this);
     private @Nullable SimulatedShard shard;
 
     SimulatedGateway(SimulatedNode node, EntityTypeContext typeContext) {
@@ -115,8 +115,8 @@ final class SimulatedGateway implements EntityGateway, EntityGateway.Route {
     }
 
     @Override
-    public TellRetrier tellRetrier() {
-        return tellRetrier;
+    public TellReplyTo tellReplyTo() {
+        return tellReplyTo;
     }
 
     @Override

@@ -8,13 +8,11 @@ import dev.muster.sharding.foundation.codec.CborText;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ProtocolRegistry;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
-import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.OneWayReplyTo;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -192,20 +190,9 @@ final class SimulatedNetwork {
         if (!message.isSettlementQuery() && !message.isPoll()) {
             cluster.trace().addMessage(Trace.Kind.REQUEST, message.sender(), delivery.label(), message::describe);
         }
-        OneWayReplyTo retrier = (tell, reason) -> returnTell(message, target, reason);
-        ReplyTo replyTo = message.correlationId() == 0
-                ? delivery.replyTo() instanceof ActivationTell tell
-                        ? new ActivationTell(retrier, tell.withdrawal())
-                        : retrier
-                : new NetworkReplyTo(message, target);
+        ReplyTo replyTo = message.correlationId() == 0 ? delivery.replyTo() : new NetworkReplyTo(message, target);
         message.origin().node().openPolls().setOwner(delivery.replyTo(), owner);
         target.shard().deliver(delivery.withReplyTo(replyTo));
-    }
-
-    private void returnTell(Message message, SimulatedGateway target, String reason) {
-        if (target.node().isRunning()) {
-            transmitToSender(message, () -> message.origin().tellRetrier().requestRetry(message.delivery(), reason));
-        }
     }
 
     private void returnReply(Message message, EncodedReply reply) {

@@ -18,6 +18,7 @@ import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.ReplyRetentionReader;
 import dev.muster.sharding.core.entity.Activation;
+import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.OutboxSender;
 import dev.muster.sharding.core.shard.OverdueWork;
@@ -41,7 +42,6 @@ import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.workflow.StuckWorkflows;
 import dev.muster.sharding.workflow.UndoneWorkflows;
 import dev.muster.sharding.workflow.WorkflowEnvironment;
-import dev.muster.sharding.workflow.WorkflowFeatures;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -72,7 +72,7 @@ import scala.concurrent.ExecutionContext;
  * fails. Not thread safe.
  */
 public final class SimulatedNode
-        implements WorkflowEnvironment, EntityExecutor, EntityGateway.Directory, WorkflowFeatures {
+        implements WorkflowEnvironment, EntityExecutor, EntityGateway.Directory, ClusterFeatures {
     /** The index of the test's node. */
     static final int TEST_INDEX = -1;
 

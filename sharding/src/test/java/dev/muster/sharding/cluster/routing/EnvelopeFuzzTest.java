@@ -75,11 +75,6 @@ class EnvelopeFuzzTest {
         }
 
         @Override
-        public void onTellReturned(StreamItem.ReturnedTell returnedTell) {
-            items++;
-        }
-
-        @Override
         public void onHandedBack(StreamItem.HandedBack request) {
             items++;
         }

@@ -66,7 +66,6 @@ final class LinkedNodes implements AutoCloseable {
         final Queue<Object> deadLetters = new ConcurrentLinkedQueue<>();
         final Queue<RequestDelivery> sentAgain = new ConcurrentLinkedQueue<>();
         final Queue<RequestDelivery> takenBack = new ConcurrentLinkedQueue<>();
-        final Queue<String> returned = new ConcurrentLinkedQueue<>();
 
         /** The maximum message size that the other node advertises, or 0 if it is not known as a member yet. */
         volatile int largestMessage = 1 << 24;
@@ -149,11 +148,6 @@ final class LinkedNodes implements AutoCloseable {
         @Override
         public void resend(RequestDelivery delivery) {
             sentAgain.add(delivery);
-        }
-
-        @Override
-        public void onTellReturned(RequestDelivery delivery, String text) {
-            returned.add(text + ": " + by(delivery));
         }
 
         @Override

@@ -143,18 +143,16 @@ class StreamsTest {
     }
 
     @Test
-    void asks_and_tells_that_cannot_run_yet_are_returned_to_the_sender() {
+    void an_ask_that_cannot_run_yet_is_returned_to_the_sender() {
         right.takes(Taking.each((by, delivery) -> delivery.replyTo().requestRetry(delivery, "too early")));
         PendingAsk<Long> ask = left.ask("c1", LONG);
         RequestDelivery asked = asking(ask, 1);
         ask.setDelivery(asked);
 
         left.streamsTo(right).offer(1, 1, asked);
-        left.streamsTo(right).offer(1, 1, tell("c1", 5));
 
-        await(() -> !left.sentAgain.isEmpty() && !left.returned.isEmpty());
+        await(() -> !left.sentAgain.isEmpty());
         assertThat(left.sentAgain).containsExactly(asked);
-        assertThat(left.returned).containsExactly("too early: 5");
         assertThat(AskRegistry.of(left.system).remoteAskCount())
                 .as("the node that refused it owes no answer")
                 .isZero();

@@ -19,9 +19,8 @@ class StoredContextFormTest {
     private static final RequestContext ANN = RequestContext.of("user", "ann");
     private static final Reminder REMINDER = new Reminder("ring", 1, new EncodedValue("Ring", Cbor.EMPTY), "");
 
-    /** Preview 5 applies a workflow's patches to a checkpoint that it has decoded and encoded again. */
     @Test
-    void a_context_is_stored_as_entries_that_an_earlier_release_keeps_unchanged() {
+    void a_context_is_stored_as_the_removals_of_reminders() {
         assertThat(encode(REMINDER.withContext(ANN), new ProcessContext(ANN)))
                 .isEqualTo(encode(
                         new ReminderRemoved(""),

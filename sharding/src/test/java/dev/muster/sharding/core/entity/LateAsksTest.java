@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.OneWayReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
@@ -22,9 +21,6 @@ class LateAsksTest {
         public boolean hasExpired() {
             return callerRemainingMillis == 0;
         }
-
-        @Override
-        public void requestRetry(RequestDelivery request, String reason) {}
     }
 
     @Test

@@ -149,15 +149,6 @@ class FailureCodecTest {
     }
 
     @Test
-    void a_parked_request_is_recognized_in_the_wording_of_earlier_releases() {
-        assertThat(List.of(
-                        frame(7, "T [a] has not answered before it left memory"),
-                        frame(7, "T [a] cannot store yet what it would answer with"),
-                        frame(5, "T [a] has more than 1000 requests to answer later")))
-                .allMatch(frame -> decode(frame).outcome() == UNKNOWN);
-    }
-
-    @Test
     void a_marker_survives_a_text_that_is_too_long() {
         String text = "x".repeat(5000);
 
