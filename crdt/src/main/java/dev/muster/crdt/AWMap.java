@@ -5,6 +5,7 @@ import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.ValueDeletion;
+import dev.muster.membership.marker.Internal;
 import java.util.function.Predicate;
 
 /**
@@ -72,6 +73,7 @@ public record AWMap(Shard shard, Key key) {
      * Returns whether the writes in {@code store} amount to a visible value. This differs from having writes, because
      * some types keep writes that record a removal. Applies to both top-level and nested values.
      */
+    @Internal
     public static boolean isThere(Shard shard, DotStore store) {
         return switch (store.key().type()) {
             case COUNTER, GROW_ONLY_COUNTER -> !new PNCounter(shard, store).isEmpty();

@@ -139,6 +139,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
     }
 
     /** Returns whether the bytes are valid content for a write to a bounded counter. */
+    @Internal
     public static boolean isContent(byte[] bytes) {
         try {
             Account.decode(bytes);
@@ -260,6 +261,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
      * their rights can be taken over. A replica may release itself. The delta is empty if each of them is already
      * released or has no account.
      */
+    @Internal
     public Delta released(long replica, Collection<Long> replicas) {
         SortedMap<Long, Account> accounts = readAccounts();
         List<Long> newlyReleased = replicas.stream()
@@ -279,6 +281,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
      *
      * @param departed the dots of the departed replicas
      */
+    @Internal
     public Delta retired(long replica, CausalContext departed) {
         SortedMap<Long, Account> accounts = readAccounts();
         SortedMap<Long, Account> retiring = new TreeMap<>(accounts);

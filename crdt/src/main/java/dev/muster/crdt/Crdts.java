@@ -13,6 +13,8 @@ import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.ExpiringPrefixes;
 import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
+import dev.muster.crdt.metrics.CrdtMetrics;
+import dev.muster.crdt.metrics.HandOverMetrics;
 import dev.muster.crdt.presence.PresenceTopics;
 import dev.muster.crdt.replication.DataTransfers;
 import dev.muster.crdt.replication.MemberCapabilities;
@@ -394,6 +396,7 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
      * Returns the number of sessions in each presence topic that has any. Intended for occasional inspection: it takes
      * time linear in the total number of keys and sessions.
      */
+    @Internal
     public SortedMap<String, Integer> presenceTopics() {
         return topics.countSessionsByTopic();
     }
@@ -453,11 +456,13 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     }
 
     /** Returns a snapshot of this node's replication statistics. */
+    @Internal
     public CrdtMetrics metrics() {
         return stats.snapshot();
     }
 
     /** Returns a snapshot of this node's statistics about hand-overs. */
+    @Internal
     public HandOverMetrics handOverMetrics() {
         return stats.handOverSnapshot();
     }

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
  * An immutable view of a replicated set in one shard. The implementations differ in how they resolve a concurrent
  * addition and removal of an element.
  */
-public sealed interface ElementSet permits AWSet, RWSet, GSet {
+sealed interface ElementSet permits AWSet, RWSet, GSet {
     /** Returns the delta with which {@code replica} adds the element. */
     Delta added(long replica, byte[] element);
 

@@ -6,7 +6,7 @@ import dev.muster.crdt.causal.Delta;
  * An immutable view of a replicated boolean flag in one shard. The implementations differ in whether enabling or
  * disabling wins when the two are concurrent.
  */
-public sealed interface Flag permits EWFlag, DWFlag {
+sealed interface Flag permits EWFlag, DWFlag {
     /** Returns the delta with which {@code replica} enables the flag. */
     Delta enabled(long replica);
 

@@ -6,6 +6,7 @@ import dev.muster.crdt.causal.HybridTime;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Write;
+import dev.muster.membership.marker.Internal;
 import dev.muster.membership.wire.Pure;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -56,6 +57,7 @@ public record LWWRegister(Shard shard, DotStore writes) {
     }
 
     /** Extracts the timestamp from the content of a register write. */
+    @Internal
     public static HybridTime timeOf(byte[] content) {
         return new HybridTime(ByteBuffer.wrap(content).getLong());
     }
@@ -64,6 +66,7 @@ public record LWWRegister(Shard shard, DotStore writes) {
      * Returns whether the bytes are valid content for a register write, with a timestamp that is not after
      * {@link HybridTime#LATEST_ACCEPTED}.
      */
+    @Internal
     public static boolean isContent(byte[] bytes) {
         return bytes.length >= Long.BYTES
                 && ByteBuffer.wrap(bytes).getLong() >= 0

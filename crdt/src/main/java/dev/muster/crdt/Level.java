@@ -1,5 +1,7 @@
 package dev.muster.crdt;
 
+import dev.muster.membership.marker.Internal;
+
 /**
  * A consistency level: the number of members, including this node, that must acknowledge a flush or respond to a read.
  */
@@ -46,6 +48,7 @@ public final class Level {
      * Returns the number of members that this level requires in a cluster of the given size. The result may exceed that
      * size.
      */
+    @Internal
     public int needed(int members) {
         return (divisor == 0 ? 0 : members / divisor) + offset;
     }

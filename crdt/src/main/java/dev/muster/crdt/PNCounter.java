@@ -45,6 +45,7 @@ public record PNCounter(Shard shard, DotStore writes) {
     }
 
     /** Returns whether the bytes are valid content for a write to a counter. */
+    @Internal
     public static boolean isContent(byte[] bytes) {
         try {
             CounterContent.decode(bytes);
@@ -109,6 +110,7 @@ public record PNCounter(Shard shard, DotStore writes) {
      *
      * @param departed the dots of the departed replicas
      */
+    @Internal
     public Delta retired(long replica, CausalContext departed) {
         return shard.together(List.of(
                 current -> in(current, writes.key()).retireTotals(replica, departed),
@@ -155,6 +157,7 @@ public record PNCounter(Shard shard, DotStore writes) {
      * Returns whether the content has reset or takeover metadata that its writer must garbage collect later with
      * {@link #settled}.
      */
+    @Internal
     public static boolean isUnsettled(byte[] content) {
         return CounterContent.isUnsettled(content);
     }
@@ -239,6 +242,7 @@ public record PNCounter(Shard shard, DotStore writes) {
      * Returns the dots that all members must have observed before {@code replica} may call {@link #settled}. The result
      * is empty if the replica has no metadata to collect.
      */
+    @Internal
     public CausalContext unsettled(long replica) {
         DecodedWrites decoded = new DecodedWrites();
         DecodedWrites.ReplicaCount own = decoded.counts.get(replica);
@@ -259,6 +263,7 @@ public record PNCounter(Shard shard, DotStore writes) {
      * in-flight writes. Call this method only after all members have observed the writes of this view and this
      * shard contains everything that they had written by then.
      */
+    @Internal
     public Delta settled(long replica) {
         return settled(replica, this);
     }

@@ -3,6 +3,7 @@ package dev.muster.crdt;
 import dev.muster.crdt.presence.PresenceTopics;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
+import dev.muster.membership.marker.Internal;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -31,6 +32,7 @@ public interface Presence {
      *
      * @throws IllegalArgumentException if a limit is exceeded, or the key is empty
      */
+    @Internal
     static void requireValidSession(String key, Map<String, String> metadata) {
         PresenceTopics.requireValidSession(key, metadata);
     }

@@ -5,6 +5,7 @@ import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.membership.marker.Internal;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -80,11 +81,13 @@ public record RWSet(Shard shard, DotStore writes) implements ElementSet {
     }
 
     /** Returns whether the bytes are valid content for a write to a remove-wins set. */
+    @Internal
     public static boolean isContent(byte[] bytes) {
         return bytes.length > 0 && (bytes[bytes.length - 1] == ADDED || bytes[bytes.length - 1] == REMOVED);
     }
 
     /** Returns whether the content is that of a removal rather than an addition. */
+    @Internal
     public static boolean isRemoval(byte[] content) {
         return content[content.length - 1] == REMOVED;
     }

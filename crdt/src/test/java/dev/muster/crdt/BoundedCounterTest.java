@@ -10,7 +10,7 @@ import dev.muster.crdt.replication.Handles;
 import dev.muster.crdt.replication.SimulatedCluster;
 import dev.muster.crdt.replication.TakeResult;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

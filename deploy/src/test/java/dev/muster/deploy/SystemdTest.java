@@ -3,8 +3,8 @@ package dev.muster.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.TestSettingsReader;
+import dev.muster.runtime.settings.NodeSettings;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

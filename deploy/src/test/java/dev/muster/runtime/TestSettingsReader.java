@@ -6,6 +6,7 @@ import dev.muster.persistence.cassandra.CassandraSettings;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.runtime.config.ConfigWarnings;
 import dev.muster.runtime.config.SettingsReader;
+import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.runtime.startup.StartupPlan;
 import java.util.Arrays;
 import java.util.Map;

@@ -4,6 +4,9 @@ import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.formation.FormationSettings;
 import dev.muster.membership.formation.FormationStatus;
 import dev.muster.membership.formation.SharedStore;
+import dev.muster.membership.marker.Internal;
+import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.Witness;
 import dev.muster.membership.threads.ContextualFuture;
 import java.util.List;
 import java.util.SortedSet;
@@ -85,6 +88,7 @@ public final class ClusterFormation {
      * @throws IllegalStateException if {@code system} does not use Muster's SWIM failure detector, which formation
      *     needs to find other nodes
      */
+    @Internal
     public static ClusterFormation start(
             ActorSystem<?> system,
             FormationSettings settings,

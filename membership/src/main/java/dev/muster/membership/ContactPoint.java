@@ -1,5 +1,7 @@
 package dev.muster.membership;
 
+import dev.muster.membership.marker.Internal;
+
 /**
  * The network address at which a node may be found, such as a seed node. Unlike a {@link NodeId}, it does not identify
  * a particular process, so it stays the same across restarts.
@@ -21,6 +23,7 @@ public record ContactPoint(String host, int port) implements Comparable<ContactP
      * Returns this address as a node id with the wildcard uid {@link NodeId#ANY_RUN}, for sending messages to whichever
      * node listens there.
      */
+    @Internal
     public NodeId anyRun() {
         return new NodeId(host, port, NodeId.ANY_RUN);
     }

@@ -1,6 +1,7 @@
 package dev.muster.membership;
 
 import dev.muster.membership.downing.Decision;
+import dev.muster.membership.marker.Internal;
 import dev.muster.membership.resolver.DowningExtension;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
@@ -129,6 +130,7 @@ public final class Membership implements AutoCloseable {
      * Returns the last 100 downing decisions of this node, oldest first. Each one names the downed members and the
      * reason. The list is empty unless Muster's downing provider is in use.
      */
+    @Internal
     public List<Decision> decisions() {
         return downing.decisions();
     }
@@ -141,6 +143,7 @@ public final class Membership implements AutoCloseable {
      *     block, which delays only the other decision listeners
      * @return a handle that cancels the subscription when closed
      */
+    @Internal
     public Subscription onDecision(Consumer<Decision> listener) {
         return downing.addDecisionListener(listener);
     }

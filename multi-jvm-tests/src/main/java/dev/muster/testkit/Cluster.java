@@ -2,11 +2,12 @@ package dev.muster.testkit;
 
 import dev.muster.faults.Attachment;
 import dev.muster.faults.ConnectionType;
-import dev.muster.faults.Direction;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.FaultyNetwork;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.FaultyNetwork;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.marker.Internal;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.limits.FillableDisk;
 import dev.muster.testkit.network.NodeAttachments;
@@ -458,6 +459,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     /** Queries each node for its view of the membership and returns the views as text, one line per node. */
+    @Internal
     public String beliefs() {
         return diagnostics.describeViews();
     }

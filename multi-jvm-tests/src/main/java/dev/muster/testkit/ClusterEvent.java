@@ -4,8 +4,8 @@ import java.io.Serializable;
 import java.util.Optional;
 
 /**
- * An event that a node pushed to the test: a {@link MemberChanged}, a {@link NodeTerminated}, or a value passed to
- * {@link Probe#push}.
+ * An event that a node pushed to the test: a value passed to {@link Probe#push}, or one of the kit's own reports
+ * of a membership change.
  *
  * @param node the name of the node that pushed the event
  * @param nanos the {@link System#nanoTime} of the push; compare it with other readings by subtraction

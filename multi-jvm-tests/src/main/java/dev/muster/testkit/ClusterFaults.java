@@ -1,11 +1,11 @@
 package dev.muster.testkit;
 
-import dev.muster.faults.ActiveFaults;
 import dev.muster.faults.ConnectionType;
-import dev.muster.faults.Direction;
 import dev.muster.faults.Effect;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.FaultyNetwork;
+import dev.muster.faults.link.ActiveFaults;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.FaultyNetwork;
 import dev.muster.testkit.network.DeclaredFaults;
 import java.util.ArrayList;
 import java.util.Collection;

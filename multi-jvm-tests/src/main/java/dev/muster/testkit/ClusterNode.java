@@ -3,6 +3,7 @@ package dev.muster.testkit;
 import dev.muster.faults.FaultKind;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.control.RefusedCallException;
+import dev.muster.testkit.formation.NodeTerminated;
 import dev.muster.testkit.process.CallTimeoutException;
 import dev.muster.testkit.process.JvmProcess;
 import dev.muster.testkit.process.ProcessGoneException;

@@ -1,7 +1,7 @@
 package dev.muster.testkit;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.Shrinking;
+import dev.muster.faults.plan.Shrinking;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.process.StartException;
 import java.io.IOException;

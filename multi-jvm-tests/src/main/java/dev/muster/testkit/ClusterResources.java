@@ -1,7 +1,7 @@
 package dev.muster.testkit;
 
 import dev.muster.faults.FaultKind;
-import dev.muster.faults.FaultyNetwork;
+import dev.muster.faults.link.FaultyNetwork;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.limits.FillableDisk;
 import dev.muster.testkit.network.NodeAttachments;

@@ -1,6 +1,7 @@
 package dev.muster.testkit;
 
 import dev.muster.sharding.Entity;
+import dev.muster.testkit.formation.Formation;
 import dev.muster.testkit.network.DeclaredFaults;
 import java.nio.file.Path;
 import java.util.Arrays;

@@ -2,7 +2,9 @@ package dev.muster.testkit;
 
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.NetworkMode;
+import dev.muster.membership.marker.Internal;
 import dev.muster.sharding.Entity;
+import dev.muster.testkit.formation.Formation;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Inherited;
@@ -58,6 +60,7 @@ public @interface ClusterTest {
     int nodes() default 3;
 
     /** How the initial nodes form the cluster. By default, the first node forms it and the others join. */
+    @Internal
     Formation formation() default Formation.FIRST_ALONE;
 
     /**

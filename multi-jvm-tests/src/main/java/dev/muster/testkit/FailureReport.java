@@ -1,6 +1,6 @@
 package dev.muster.testkit;
 
-import dev.muster.faults.FaultyNetwork;
+import dev.muster.faults.link.FaultyNetwork;
 import dev.muster.harness.LogTail;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.network.NetworkChoice;

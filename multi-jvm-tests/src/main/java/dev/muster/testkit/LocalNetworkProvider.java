@@ -1,7 +1,7 @@
 package dev.muster.testkit;
 
-import dev.muster.faults.FaultyNetwork;
 import dev.muster.faults.NetworkMode;
+import dev.muster.faults.link.FaultyNetwork;
 import dev.muster.faults.namespaces.NamespaceNetwork;
 import dev.muster.faults.nftables.NftablesNetwork;
 import dev.muster.faults.proxy.ProxyNetwork;

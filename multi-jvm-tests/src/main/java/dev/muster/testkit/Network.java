@@ -4,9 +4,10 @@ import dev.muster.faults.Attachment;
 import dev.muster.faults.ConnectionType;
 import dev.muster.faults.Effect;
 import dev.muster.faults.FaultKind;
-import dev.muster.faults.FaultyNetwork;
 import dev.muster.faults.Links;
 import dev.muster.faults.NetworkMode;
+import dev.muster.faults.link.FaultyNetwork;
+import dev.muster.membership.marker.Internal;
 import dev.muster.testkit.network.DeclaredFaults;
 import dev.muster.testkit.network.NetworkChoice;
 import dev.muster.testkit.network.NodeAttachments;
@@ -196,6 +197,7 @@ public final class Network {
     }
 
     /** Returns a human-readable description of the active rules and their counters. */
+    @Internal
     public String describe() {
         return network.describe();
     }

@@ -1,5 +1,7 @@
 package dev.muster.testkit;
 
+import dev.muster.testkit.formation.MemberChanged;
+import dev.muster.testkit.formation.NodeTerminated;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

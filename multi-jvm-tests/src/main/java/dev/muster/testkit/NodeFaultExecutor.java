@@ -1,10 +1,10 @@
 package dev.muster.testkit;
 
-import dev.muster.faults.ActiveFaults;
 import dev.muster.faults.Effect;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.faults.Slowness;
+import dev.muster.faults.link.ActiveFaults;
 import dev.muster.testkit.process.Debugging;
 import dev.muster.testkit.process.StartException;
 import java.time.Duration;

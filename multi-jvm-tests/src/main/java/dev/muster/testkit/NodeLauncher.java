@@ -3,6 +3,7 @@ package dev.muster.testkit;
 import dev.muster.faults.Attachment;
 import dev.muster.faults.FaultKind;
 import dev.muster.runtime.Node;
+import dev.muster.testkit.formation.Formation;
 import dev.muster.testkit.network.NodeAttachments;
 import dev.muster.testkit.process.Conductor;
 import dev.muster.testkit.process.JvmLaunchSpec;

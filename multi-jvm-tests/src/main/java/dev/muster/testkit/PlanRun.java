@@ -2,9 +2,9 @@ package dev.muster.testkit;
 
 import dev.muster.faults.Effect;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.PlanSchedule;
-import dev.muster.faults.PlanSchedule.Moment;
-import dev.muster.faults.PlanSchedule.Step;
+import dev.muster.faults.plan.PlanSchedule;
+import dev.muster.faults.plan.PlanSchedule.Moment;
+import dev.muster.faults.plan.PlanSchedule.Step;
 import dev.muster.testkit.process.Debugging;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -8,6 +8,8 @@ import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
 import dev.muster.sharding.Entity;
 import dev.muster.testkit.control.EventPusher;
+import dev.muster.testkit.formation.MemberChanged;
+import dev.muster.testkit.formation.NodeTerminated;
 import dev.muster.testkit.process.TargetFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,7 @@
 package dev.muster.testkit;
 
 import dev.muster.testkit.control.PushedEvent;
+import dev.muster.testkit.formation.NodeTerminated;
 import dev.muster.testkit.history.Event;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.process.JvmLaunchSpec;

@@ -2,8 +2,8 @@ package dev.muster.testkit;
 
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.FaultyNetwork;
 import dev.muster.faults.NetworkMode;
+import dev.muster.faults.link.FaultyNetwork;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.network.NetworkChoice;
 import dev.muster.testkit.process.Debugging;

@@ -2,6 +2,7 @@ package dev.muster.testkit;
 
 import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
+import dev.muster.membership.marker.Internal;
 import java.io.Serializable;
 import java.util.Collection;
 import java.util.List;
@@ -41,7 +42,9 @@ public record View(List<Seen> members) implements Serializable {
         }
     }
 
-    static View of(Membership membership) {
+    /** Returns the present view of the node that has this membership. */
+    @Internal
+    public static View of(Membership membership) {
         return new View(membership.members().stream().map(View::toSeen).toList());
     }
 

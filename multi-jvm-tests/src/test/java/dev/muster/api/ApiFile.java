@@ -10,38 +10,40 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 
-/** A module's {@code api.txt}, which holds the lines of {@link PublicApi} that are promised to users. */
+/** A module's {@code api.txt}, which holds the lines of {@link PublicApi} as they were last reviewed. */
 record ApiFile(Path path) {
     private static final String UPDATE_COMMAND = "./mvnw -B test -Pupdate-api -pl multi-jvm-tests -am";
 
     /** Fails unless the file lists exactly the present API. */
     void check(Collection<String> present) throws IOException {
-        List<String> promised = Files.readAllLines(path);
-        requireCompatible(promised, present);
-        assertThat(difference(present, promised))
+        List<String> listed = Files.readAllLines(path);
+        requireCompatible(listed, present);
+        assertThat(difference(present, listed))
                 .as(
                         "%s lacks new public signatures. If they are meant for users, add them with: %s",
                         path, UPDATE_COMMAND)
                 .isEmpty();
     }
 
-    /** Adds the new signatures, or fails without writing if the present API breaks a promise. */
+    /** Adds the new signatures, or fails without writing if a listed one has changed or disappeared. */
     void update(Collection<String> present) throws IOException {
         requireCompatible(Files.readAllLines(path), present);
         Files.write(path, present);
     }
 
-    private void requireCompatible(List<String> promised, Collection<String> present) {
-        Set<String> promisedTypes = promised.stream().map(PublicApi::typeOf).collect(toSet());
-        assertThat(difference(present, promised))
-                .filteredOn(line -> PublicApi.isShape(line) && promisedTypes.contains(PublicApi.typeOf(line)))
+    private void requireCompatible(List<String> listed, Collection<String> present) {
+        Set<String> listedTypes = listed.stream().map(PublicApi::typeOf).collect(toSet());
+        assertThat(difference(present, listed))
+                .filteredOn(line -> PublicApi.isShape(line) && listedTypes.contains(PublicApi.typeOf(line)))
                 .as(
                         "The components or permitted classes of a type in %s have changed, which breaks record patterns, "
-                                + "exhaustive switches or subclasses. Restore them, and add a new type instead",
+                                + "exhaustive switches or subclasses. Restore them, or delete the type's lines if the break is intended",
                         path)
                 .isEmpty();
-        assertThat(difference(promised, present))
-                .as("Programs rely on each line of %s. Restore these signatures", path)
+        assertThat(difference(listed, present))
+                .as(
+                        "These signatures of %s are gone. Restore them, or delete their lines if the break is intended",
+                        path)
                 .isEmpty();
     }
 

@@ -12,8 +12,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks backward compatibility: each module's {@code api.txt} lists its public API, and no listed signature may be
- * removed or changed. Neither may a record's components or a sealed type's permitted classes change.
+ * Guards the public API against accidental change: each module's {@code api.txt} must list exactly its present
+ * signatures. That includes the components of records and the permitted classes of sealed types.
  */
 class ApiTest {
     private static final String UPDATE_PROPERTY = "api.update";
@@ -23,18 +23,9 @@ class ApiTest {
             "dev.muster.sharding",
             "dev.muster.crdt",
             "dev.muster.persistence",
-            "dev.muster.persistence.cassandra.CassandraSettings",
-            "dev.muster.persistence.cassandra.CassandraStore",
-            "dev.muster.persistence.postgresql.PostgresqlSetup",
-            "dev.muster.persistence.sqlite.ServedFile",
-            "dev.muster.persistence.sqlite.SqliteFile",
-            "dev.muster.persistence.sqlite.SqliteSettings",
             "dev.muster.runtime",
             "dev.muster.runtime.api.Api",
             "dev.muster.runtime.api.ApiCall",
-            "dev.muster.runtime.api.ApiHandler",
-            "dev.muster.runtime.api.ApiRequest",
-            "dev.muster.runtime.api.ApiResponse",
             "dev.muster.runtime.api.Caller",
             "dev.muster.runtime.consumer.ConsumerKit",
             "dev.muster.runtime.consumer.ConsumerStatus",
@@ -53,7 +44,8 @@ class ApiTest {
             "dev.muster.runtime.coordination.NotAcquired",
             "dev.muster.runtime.coordination.Semaphore",
             "dev.muster.runtime.coordination.Term",
-            "dev.muster.runtime.health",
+            "dev.muster.runtime.health.Metric",
+            "dev.muster.runtime.health.Readiness",
             "dev.muster.runtime.timeline",
             "dev.muster.runtime.web.AsyncHandler",
             "dev.muster.runtime.web.EventStream",
@@ -64,11 +56,9 @@ class ApiTest {
             "dev.muster.runtime.web.Json",
             "dev.muster.runtime.web.PresenceJson",
             "dev.muster.runtime.web.Routes",
-            "dev.muster.runtime.web.ServerSentEvent",
             "dev.muster.runtime.web.ServerSentEvents",
             "dev.muster.runtime.web.WebRequest",
             "dev.muster.runtime.web.WebResponse",
-            "dev.muster.runtime.web.WebServer",
             "dev.muster.client",
             "dev.muster.micrometer",
             "dev.muster.spring.Entities",

@@ -4,6 +4,7 @@ import dev.muster.membership.marker.Internal;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -35,7 +36,7 @@ import java.util.stream.Stream;
 /**
  * Lists the public API, one line per signature: the public types of the given packages, the given types, the types that
  * their signatures refer to, and all their public and protected members. Details that may change, such as declaration
- * order and {@code synchronized}, are left out, as are methods marked {@link Internal}.
+ * order and {@code synchronized}, are left out, as are members marked {@link Internal}.
  *
  * <p>A record or a sealed type also has one line for its <em>shape</em>: all of its components in order, or all of its
  * permitted classes. Record patterns and exhaustive switches depend on the whole list, so even an addition breaks them.
@@ -131,6 +132,7 @@ final class PublicApi {
         }
         // The compiler seals an enum whose constants have bodies, but no program can name those classes.
         if (type.isSealed() && !type.isEnum()) {
+            Stream.of(type.getPermittedSubclasses()).forEach(this::name);
             signatures.add(permittedClassesOf(type));
         }
         return signatures;
@@ -162,18 +164,23 @@ final class PublicApi {
 
     private static Stream<Member> members(Class<?> holder, Class<?> type) {
         Predicate<Member> isOpen = member -> !member.isSynthetic()
+                && !isInternal((AnnotatedElement) member)
                 && (Modifier.isPublic(member.getModifiers())
                         || (Modifier.isProtected(member.getModifiers()) && !Modifier.isFinal(type.getModifiers())));
         Stream<Member> constructors =
                 holder.equals(type) ? Arrays.stream(holder.getDeclaredConstructors()) : Stream.empty();
         return Stream.of(
                         constructors,
-                        Arrays.stream(holder.getDeclaredMethods())
-                                .filter(method -> !method.isAnnotationPresent(Internal.class)),
+                        Arrays.stream(holder.getDeclaredMethods()),
                         Arrays.stream(holder.getDeclaredFields()))
                 .flatMap(members -> members)
                 .map(Member.class::cast)
                 .filter(isOpen);
+    }
+
+    private static boolean isInternal(AnnotatedElement element) {
+        return element.isAnnotationPresent(Internal.class)
+                || element.isAnnotationPresent(dev.muster.faults.marker.Internal.class);
     }
 
     private void nameAll(Member member) {

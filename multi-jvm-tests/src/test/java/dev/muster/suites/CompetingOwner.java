@@ -3,7 +3,7 @@ package dev.muster.suites;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.WriteFailed;
 import java.io.Serializable;

@@ -8,7 +8,7 @@ import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
-import dev.muster.testkit.Formation;
+import dev.muster.testkit.formation.Formation;
 import dev.muster.testkit.history.History;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterTest;
-import dev.muster.testkit.Formation;
+import dev.muster.testkit.formation.Formation;
 import java.util.List;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;

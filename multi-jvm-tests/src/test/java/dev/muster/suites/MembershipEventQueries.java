@@ -3,8 +3,8 @@ package dev.muster.suites;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterEvent;
 import dev.muster.testkit.ClusterNode;
-import dev.muster.testkit.MemberChanged;
-import dev.muster.testkit.MemberChanged.Kind;
+import dev.muster.testkit.formation.MemberChanged;
+import dev.muster.testkit.formation.MemberChanged.Kind;
 import java.util.SortedSet;
 import java.util.TreeSet;
 

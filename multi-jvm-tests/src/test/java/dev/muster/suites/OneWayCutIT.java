@@ -7,7 +7,7 @@ import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.FaultInForce;
-import dev.muster.testkit.MemberChanged.Kind;
+import dev.muster.testkit.formation.MemberChanged.Kind;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

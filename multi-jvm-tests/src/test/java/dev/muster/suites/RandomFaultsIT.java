@@ -6,8 +6,8 @@ import dev.muster.faults.NetworkMode;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterProperty;
 import dev.muster.testkit.ClusterTest;
-import dev.muster.testkit.Formation;
 import dev.muster.testkit.PlanRun;
+import dev.muster.testkit.formation.Formation;
 import dev.muster.testkit.history.History;
 import org.junit.jupiter.api.Tag;
 

@@ -3,8 +3,8 @@ package dev.muster.suites;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultKind;
-import dev.muster.persistence.JournalMetrics;
-import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.health.JournalMetrics;
+import dev.muster.persistence.health.StoreHealth;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.testkit.Cluster;

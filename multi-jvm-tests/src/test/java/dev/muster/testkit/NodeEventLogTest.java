@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.membership.Member;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
+import dev.muster.testkit.formation.MemberChanged;
+import dev.muster.testkit.formation.NodeTerminated;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;

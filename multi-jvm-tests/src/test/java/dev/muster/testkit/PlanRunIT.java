@@ -3,6 +3,7 @@ package dev.muster.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultPlan;
+import dev.muster.testkit.formation.Formation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 

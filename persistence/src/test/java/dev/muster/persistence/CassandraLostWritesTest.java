@@ -9,6 +9,8 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.EnvelopeStubSerializer.Entry;
 import dev.muster.persistence.cassandra.DriverSessions;
 import dev.muster.persistence.cassandra.TestCassandra;
+import dev.muster.persistence.health.StoreFault;
+import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.store.BookkeepingEntries;
 import java.util.List;
 import java.util.UUID;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.persistence.health.JournalMetrics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -15,6 +15,7 @@ import dev.muster.cassandra.Nodetool;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.cassandra.DriverSessions;
 import dev.muster.persistence.cassandra.TestCassandra;
+import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.reading.JournalGenerations;
 import java.io.IOException;
 import java.nio.file.Files;

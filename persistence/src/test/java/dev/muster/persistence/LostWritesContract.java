@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.EnvelopeStubSerializer.Entry;
+import dev.muster.persistence.health.StoreFault;
+import dev.muster.persistence.health.StoreHealth;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -3,6 +3,7 @@ package dev.muster.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
+import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.sqlite.SqliteConfig;
 import java.nio.file.Path;
 import java.sql.Connection;

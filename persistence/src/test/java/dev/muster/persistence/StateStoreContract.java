@@ -3,6 +3,7 @@ package dev.muster.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
+import dev.muster.persistence.health.JournalMetrics;
 import java.io.NotSerializableException;
 import java.util.List;
 import java.util.Optional;

@@ -3,9 +3,9 @@ package dev.muster.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.Witness;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;

@@ -14,6 +14,7 @@ import dev.muster.crdt.Sets;
 import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.marker.Internal;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
 import dev.muster.persistence.Slices;
@@ -43,6 +44,7 @@ import dev.muster.runtime.node.NodeReach;
 import dev.muster.runtime.schedule.Schedule;
 import dev.muster.runtime.schedule.Schedules;
 import dev.muster.runtime.schedule.Singleton;
+import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.startup.NodeStartup;
 import dev.muster.runtime.store.NodeStore;
@@ -412,6 +414,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
     }
 
     /** Returns the effective settings of this node, merged from all sources at startup. */
+    @Internal
     public NodeSettings settings() {
         return services.settings();
     }
@@ -448,6 +451,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
      * Returns the node's HTTP API in a form that the application's own web server can serve, or an empty value if the
      * node was built without {@link Builder#api(Consumer)}.
      */
+    @Internal
     public Optional<ApiHandler> apiHandler() {
         return components.feature(ApiFeature.class).handler();
     }

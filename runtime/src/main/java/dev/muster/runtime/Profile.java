@@ -1,5 +1,8 @@
 package dev.muster.runtime;
 
+import dev.muster.membership.marker.Internal;
+import dev.muster.runtime.settings.ClusterTimings;
+
 /**
  * A preset of timings for the network between the nodes. It determines, among other things, how long an unresponsive
  * member is tolerated. Set it with {@link Node.Builder#profile} or {@code muster.profile}, to the same value on all
@@ -21,6 +24,7 @@ public enum Profile {
     WAN;
 
     /** Returns this profile's timings for Pekko's membership protocol. */
+    @Internal
     public ClusterTimings timings() {
         return switch (this) {
             case LOCAL -> ClusterTimings.local();

@@ -8,6 +8,7 @@ import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationSettings;
 import dev.muster.runtime.config.SettingsReader;
 import dev.muster.runtime.join.ClusterJoiner;
+import dev.muster.runtime.settings.NodeSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

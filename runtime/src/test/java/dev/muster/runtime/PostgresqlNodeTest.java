@@ -9,6 +9,7 @@ import com.typesafe.config.Config;
 import dev.muster.persistence.copy.CopyCommand;
 import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.postgresql.PostgresqlServer;
+import dev.muster.runtime.settings.NodeSettings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;

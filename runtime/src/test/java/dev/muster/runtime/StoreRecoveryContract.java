@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.cassandra.CassandraProxy;
-import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.health.StoreHealth;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.OutageWorkload.Meter;
 import java.io.IOException;

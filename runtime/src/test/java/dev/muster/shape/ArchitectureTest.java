@@ -191,7 +191,11 @@ class ArchitectureTest {
         Deque<JavaClass> unseen = new ArrayDeque<>();
         DescribedPredicate<JavaClass> marked = assignableTo(annotatedWith(Pure.class));
         all.stream()
-                .filter(marked.or(resideInAnyPackage("dev.muster.faults", "dev.muster.faults.packet")))
+                .filter(marked.or(resideInAnyPackage(
+                        "dev.muster.faults",
+                        "dev.muster.faults.link",
+                        "dev.muster.faults.packet",
+                        "dev.muster.faults.plan")))
                 .forEach(unseen::add);
         while (!unseen.isEmpty()) {
             JavaClass core = unseen.remove();

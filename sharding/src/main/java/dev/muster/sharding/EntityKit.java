@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.membership.marker.Internal;
 import dev.muster.sharding.testkit.KitHost;
 import java.time.Duration;
 import java.time.Instant;
@@ -138,6 +139,7 @@ public final class EntityKit<E extends Entity<E>> {
      * Returns the id under which the entity's events are stored. It consists of the type name and the entity id, as in
      * {@code Order|17}.
      */
+    @Internal
     public String persistenceId() {
         return host.persistenceId();
     }
@@ -166,11 +168,13 @@ public final class EntityKit<E extends Entity<E>> {
     }
 
     /** Like {@link #events}, with the request context that is stored with each event. */
+    @Internal
     public List<EventWithContext<Object>> eventsWithContexts() {
         return host.events();
     }
 
     /** Returns how often the entity has been erased. Like {@link #events}, this processes nothing that is queued. */
+    @Internal
     public int erasureCount() {
         return host.erasureCount();
     }

@@ -48,18 +48,6 @@ public record EntitySettings(
         requireBetween("heldMessages", heldMessages, 1, 10_000_000);
     }
 
-    /** Creates settings without group commit. */
-    public EntitySettings(
-            PassivationSettings passivation,
-            SnapshotSettings snapshots,
-            Duration askTimeout,
-            Remember remember,
-            Duration stopDeadline,
-            RestartBackoff restartBackoff,
-            int heldMessages) {
-        this(passivation, snapshots, askTimeout, remember, stopDeadline, restartBackoff, heldMessages, false);
-    }
-
     /**
      * Returns the default settings: a 5 s ask timeout, passivation after 2 minutes, up to 100,000 entities in memory on
      * each node, and a snapshot every 100 events.
@@ -72,7 +60,8 @@ public record EntitySettings(
                 Remember.NOTHING,
                 Duration.ofSeconds(10),
                 RestartBackoff.defaults(),
-                100_000);
+                100_000,
+                false);
     }
 
     /** Returns a copy with all passivation settings replaced. The default is {@link PassivationSettings#defaults()}. */

@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.Internal;
 import dev.muster.sharding.bridge.TypeProtocols;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,6 +47,7 @@ public final class ProtocolTable {
     /**
      * Returns a hash of {@link #entries()} as 16 hexadecimal digits. Nodes with the same hash have the same protocol.
      */
+    @Internal
     public String hash() {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -60,6 +62,7 @@ public final class ProtocolTable {
      * Returns a sorted, human-readable description of the protocol with one line for each serialized type, suitable for
      * diffs.
      */
+    @Internal
     public List<String> entries() {
         return entries;
     }

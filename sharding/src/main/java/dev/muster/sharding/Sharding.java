@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import dev.muster.membership.NodeId;
+import dev.muster.membership.marker.Internal;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.bridge.startup.NodeEntities;
 import java.util.List;
@@ -47,6 +48,7 @@ public final class Sharding implements AutoCloseable {
      * @throws IllegalArgumentException if the types do not form a valid {@link ProtocolTable}, or the node's roles do
      *     not exclude a call-only type
      */
+    @Internal
     public static Sharding start(
             ActorSystem<?> system,
             List<EntityType<?>> hosted,
@@ -97,6 +99,7 @@ public final class Sharding implements AutoCloseable {
     }
 
     /** Returns how many shards this node currently hosts, keyed by entity type name. Call-only types are omitted. */
+    @Internal
     public SortedMap<String, Integer> localShards() {
         return entities.localShards();
     }
@@ -130,6 +133,7 @@ public final class Sharding implements AutoCloseable {
      * Returns the total number of unanswered {@linkplain Persisted#thenSend outbox messages} of the entities on this
      * node.
      */
+    @Internal
     public long unansweredMessages() {
         return entities.unansweredMessages();
     }
@@ -146,6 +150,7 @@ public final class Sharding implements AutoCloseable {
     }
 
     /** Returns the number of stuck workflows on this node, keyed by workflow type name. See {@link #stuck}. */
+    @Internal
     public SortedMap<String, Integer> stuckWorkflows() {
         return entities.stuckWorkflows();
     }
@@ -165,6 +170,7 @@ public final class Sharding implements AutoCloseable {
      *
      * @throws IllegalArgumentException if the type is not registered with this node
      */
+    @Internal
     public String storedName(Class<?> type) {
         return entities.storedName(type);
     }
@@ -179,6 +185,7 @@ public final class Sharding implements AutoCloseable {
      * @throws UnserializableMessage if the payload is not an event of that type, or if a newer release has stored a
      *     value in a component that this one lacks
      */
+    @Internal
     public Object storedEvent(Class<?> type, Object stored) {
         return entities.storedEvent(type, stored);
     }
@@ -187,6 +194,7 @@ public final class Sharding implements AutoCloseable {
      * Returns whether a journal payload is one of the entity's events. The journal also contains internal entries for
      * stored replies, outbox messages and reminders, which event readers should skip.
      */
+    @Internal
     public boolean isStoredEvent(Object stored) {
         return entities.isStoredEvent(stored);
     }

@@ -26,14 +26,9 @@ public record ShardingSettings(int shards, int movesAtOnce) {
         }
     }
 
-    /** Creates settings with the given number of shards and the default of 20 concurrent shard moves. */
-    public ShardingSettings(int shards) {
-        this(shards, 20);
-    }
-
     /** Returns the default settings: 256 shards and 20 concurrent shard moves. */
     public static ShardingSettings defaults() {
-        return new ShardingSettings(256);
+        return new ShardingSettings(256, 20);
     }
 
     /**

@@ -40,6 +40,7 @@ public final class CausalContext {
      *
      * @throws IllegalArgumentException unless {@code 1 <= first <= last}
      */
+    @Internal
     public static CausalContext of(long replica, long first, long last) {
         if (first < 1 || last < first) {
             throw new IllegalArgumentException("interval must be 1 <= first <= last, was " + first + " to " + last);
@@ -48,6 +49,7 @@ public final class CausalContext {
     }
 
     /** Returns the context that contains only this dot. */
+    @Internal
     public static CausalContext of(Dot dot) {
         return of(dot.replica(), dot.sequence(), dot.sequence());
     }
@@ -106,11 +108,13 @@ public final class CausalContext {
     }
 
     /** Returns the dot for the replica's next write, which is above all of its dots in this context. */
+    @Internal
     public Dot next(long replica) {
         return new Dot(replica, last(replica) + 1);
     }
 
     /** Returns the replica's highest sequence number in this context, or 0 if it has no dots here. */
+    @Internal
     public long last(long replica) {
         long[] replicaRuns = runsOf(replica);
         return replicaRuns.length == 0 ? 0 : replicaRuns[replicaRuns.length - 1];
@@ -125,11 +129,13 @@ public final class CausalContext {
     }
 
     /** Returns the dots that are in this context but not in the other. */
+    @Internal
     public CausalContext subtract(CausalContext other) {
         return isEmpty() || other.isEmpty() ? this : combine(other, CausalContext::subtractRuns);
     }
 
     /** Returns the dots that are in both contexts. */
+    @Internal
     public CausalContext intersect(CausalContext other) {
         return subtract(subtract(other));
     }
@@ -150,11 +156,13 @@ public final class CausalContext {
     }
 
     /** Returns this context without the dots of the given replicas. */
+    @Internal
     public CausalContext without(Collection<Long> others) {
         return filterByReplica(replica -> !others.contains(replica));
     }
 
     /** Returns only the dots of the given replica. */
+    @Internal
     public CausalContext by(long replicaId) {
         return filterByReplica(replica -> replica == replicaId);
     }
@@ -173,6 +181,7 @@ public final class CausalContext {
     }
 
     /** Returns this context with all gaps filled: the smallest version vector that contains it. */
+    @Internal
     public CausalContext filled() {
         Builder filled = new Builder();
         for (long replica : replicas) {
@@ -182,11 +191,13 @@ public final class CausalContext {
     }
 
     /** Returns the IDs of the replicas that have dots in this context, in ascending order. */
+    @Internal
     public List<Long> replicas() {
         return Arrays.stream(replicas).boxed().toList();
     }
 
     /** Returns this context truncated to its first {@code maxRuns} runs. */
+    @Internal
     public CausalContext head(int maxRuns) {
         if (runCount() <= maxRuns) {
             return this;
@@ -236,6 +247,7 @@ public final class CausalContext {
     }
 
     /** Passes each run to the visitor, ordered by replica and then by sequence number. */
+    @Internal
     public void forEachRun(RunVisitor visitor) {
         for (int index = 0; index < replicas.length; index++) {
             long[] replicaRuns = runs[index];
@@ -246,6 +258,7 @@ public final class CausalContext {
     }
 
     /** Returns the number of runs across all replicas, which determines the size of this object. */
+    @Internal
     public int runCount() {
         int count = 0;
         for (long[] replicaRuns : runs) {
@@ -258,6 +271,7 @@ public final class CausalContext {
      * Returns a 64-bit hash that is the same on every node. Varying the salt prevents two different contexts from
      * colliding repeatedly.
      */
+    @Internal
     public long fingerprint(long salt) {
         long[] sum = {0};
         forEachRun((replica, first, last) -> sum[0] += Fingerprint.of(replica + salt, first, last));

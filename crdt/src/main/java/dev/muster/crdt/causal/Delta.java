@@ -1,5 +1,6 @@
 package dev.muster.crdt.causal;
 
+import dev.muster.membership.marker.Internal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,7 @@ public record Delta(List<Write> writes, List<Replacement> replacements, CausalCo
     }
 
     /** Returns a close upper bound on the encoded size in bytes. */
+    @Internal
     public long sizeBytes() {
         long size = (long) RUN_BYTES * dead.runCount();
         for (Replacement replacement : replacements) {

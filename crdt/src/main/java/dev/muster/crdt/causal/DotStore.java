@@ -1,5 +1,6 @@
 package dev.muster.crdt.causal;
 
+import dev.muster.membership.marker.Internal;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.SortedMap;
@@ -29,6 +30,7 @@ public final class DotStore {
     }
 
     /** Returns a store for the key that has no writes. */
+    @Internal
     public static DotStore empty(Key key) {
         return new DotStore(key, SortedTree.empty(Write.BY_CONTENT), 0, 0);
     }
@@ -47,11 +49,13 @@ public final class DotStore {
      * Returns the number of distinct contents. It can be less than the number of writes, because several replicas can
      * write the same content.
      */
+    @Internal
     public int contents() {
         return contents;
     }
 
     /** Returns whether a live write has this content. */
+    @Internal
     public boolean contains(byte[] content) {
         boolean[] found = {false};
         forEachWithContent(content, write -> found[0] = true);
@@ -61,6 +65,7 @@ public final class DotStore {
     /**
      * Returns the write with the greatest content, with ties broken by the greatest dot, or null if the store is empty.
      */
+    @Internal
     public @Nullable Write last() {
         return writes.last();
     }
@@ -71,6 +76,7 @@ public final class DotStore {
     }
 
     /** Passes each distinct content to the visitor once, in ascending order. */
+    @Internal
     public void forEachContent(Consumer<byte[]> visitor) {
         byte[][] last = {null};
         forEach(write -> {
@@ -93,6 +99,7 @@ public final class DotStore {
     }
 
     /** Passes each write whose content starts with the prefix to the visitor, in order. */
+    @Internal
     public void forEachStartingWith(byte[] prefix, Consumer<Write> visitor) {
         writes.forEachFrom(Write.searchKey(prefix), write -> {
             byte[] content = write.content();
@@ -109,11 +116,13 @@ public final class DotStore {
      * Passes the writes that only this store has to {@code onlyInThis}, and those that only the other store has to
      * {@code onlyInOther}.
      */
+    @Internal
     public void forEachDifference(DotStore other, Consumer<Write> onlyInThis, Consumer<Write> onlyInOther) {
         writes.forEachDifference(other.writes, onlyInThis, onlyInOther);
     }
 
     /** Returns the dots of the writes that have this content. */
+    @Internal
     public CausalContext dotsOf(byte[] content) {
         CausalContext[] dots = {CausalContext.EMPTY};
         forEachWithContent(content, write -> dots[0] = dots[0].union(CausalContext.of(write.dot())));
@@ -121,6 +130,7 @@ public final class DotStore {
     }
 
     /** Returns the dots of the writes made by this replica. */
+    @Internal
     public CausalContext dotsBy(long replica) {
         CausalContext.Builder dots = new CausalContext.Builder();
         forEach(write -> {
@@ -136,6 +146,7 @@ public final class DotStore {
      * normally only one. After a long partition an older write can still be live here, because the record of its
      * replacement was discarded; this method ignores it, and it is removed later.
      */
+    @Internal
     public SortedMap<Long, Write> latest() {
         SortedMap<Long, Write> latest = new TreeMap<>();
         forEach(write -> latest.merge(
@@ -144,6 +155,7 @@ public final class DotStore {
     }
 
     /** Returns the dots of all live writes. */
+    @Internal
     public CausalContext dots() {
         CausalContext.Builder dots = new CausalContext.Builder();
         forEach(write -> dots.add(write.dot()));
@@ -151,6 +163,7 @@ public final class DotStore {
     }
 
     /** Returns a 64-bit hash of the key and the dots of its live writes. It is the same on every node. */
+    @Internal
     public long hash() {
         return Fingerprint.of(
                 Fingerprint.of(key.name().getBytes(StandardCharsets.UTF_8)),

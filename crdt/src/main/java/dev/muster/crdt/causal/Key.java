@@ -66,16 +66,19 @@ public record Key(String name, Type type) implements Comparable<Key> {
          * Returns whether writes of this type are owned by their replica: only that replica updates them, so another
          * one must take them over after it departs.
          */
+        @Internal
         public boolean isOwned() {
             return this == PRESENCE || isCounter() || this == BOUNDED_COUNTER;
         }
 
         /** Returns whether writes of this type use the format of {@code PNCounter}. */
+        @Internal
         public boolean isCounter() {
             return this == COUNTER || this == GROW_ONLY_COUNTER;
         }
 
         /** Returns the number that identifies this type on the wire. It is the same in every release. */
+        @Internal
         public int number() {
             return number;
         }
@@ -98,12 +101,14 @@ public record Key(String name, Type type) implements Comparable<Key> {
     }
 
     /** Returns the key of the enclosing map, or null for a top-level key. */
+    @Internal
     public @Nullable Key map() {
         int end = name.lastIndexOf(DIVIDER);
         return end < 0 ? null : new Key(name.substring(0, end), Type.MAP);
     }
 
     /** Returns the field name within the enclosing map, or the whole name for a top-level key. */
+    @Internal
     public String field() {
         return name.substring(name.lastIndexOf(DIVIDER) + 1);
     }
@@ -112,6 +117,7 @@ public record Key(String name, Type type) implements Comparable<Key> {
      * Returns the key's shard number, from 0 to {@link #SHARDS} - 1. It depends only on the top-level name, and is the
      * same on every node and in every release.
      */
+    @Internal
     public int shard() {
         return (int) Fingerprint.of(topLevelName().getBytes(StandardCharsets.UTF_8)) & (SHARDS - 1);
     }

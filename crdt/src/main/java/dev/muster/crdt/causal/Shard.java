@@ -91,6 +91,7 @@ public final class Shard {
      * Passes each key that has live writes to the visitor in ascending order, starting at {@code first}, until the
      * visitor returns false.
      */
+    @Internal
     public void forEachKeyFrom(Key first, Predicate<DotStore> visitor) {
         keys.forEachFrom(DotStore.empty(first), visitor);
     }
@@ -98,6 +99,7 @@ public final class Shard {
     /**
      * Passes the live writes that have one of these dots to the visitor in dot order, until the visitor returns false.
      */
+    @Internal
     public void forEachWrite(CausalContext dots, Predicate<Write> visitor) {
         forEachWrite(writes, dots, visitor);
     }
@@ -110,6 +112,7 @@ public final class Shard {
      * Passes the live writes that have one of these dots and an {@linkplain Key.Type#isOwned owned} type to the
      * visitor, in dot order.
      */
+    @Internal
     public void forEachOwnedWrite(CausalContext dots, Consumer<Write> visitor) {
         forEachWrite(ownedWrites, dots, write -> {
             visitor.accept(write);
@@ -123,6 +126,7 @@ public final class Shard {
     }
 
     /** Returns the number of replacement records that the shard retains. */
+    @Internal
     public int replacementCount() {
         return replacements.size();
     }
@@ -131,6 +135,7 @@ public final class Shard {
      * Returns a hash that is equal for equal shards. If two different shards collide, they are unlikely to collide
      * again with another salt.
      */
+    @Internal
     public long hash(long salt) {
         return Fingerprint.of(context.fingerprint(salt), fingerprint);
     }
@@ -187,6 +192,7 @@ public final class Shard {
      *
      * @param replaced the dots of earlier writes in this shard that the new write supersedes
      */
+    @Internal
     public Delta written(long replica, Key key, byte[] content, CausalContext replaced) {
         Dot dot = context.next(replica);
         return new Delta(
@@ -199,6 +205,7 @@ public final class Shard {
      * Returns the delta with which {@code replica} removes the writes that have these dots, or an empty delta if there
      * are no dots. A large set of dots is split into several removals, so that each fits in a message.
      */
+    @Internal
     public Delta removed(long replica, CausalContext replaced) {
         List<Replacement> removals = new ArrayList<>();
         long sequence = context.last(replica);
@@ -221,6 +228,7 @@ public final class Shard {
      * Combines several mutations by one replica into a single delta. Each function receives the shard with the
      * preceding deltas applied.
      */
+    @Internal
     public Delta together(List<Function<Shard, Delta>> mutators) {
         Shard current = this;
         List<Write> allWrites = new ArrayList<>();
@@ -288,6 +296,7 @@ public final class Shard {
      * @param dots a subset of this shard's context
      * @param maxBytes the approximate size limit; the first write is included even if it exceeds the limit
      */
+    @Internal
     public Delta delta(CausalContext dots, int maxBytes) {
         DeltaPacker packer = new DeltaPacker(this, maxBytes);
         forEachWrite(dots, packer::addAndCheckRoom);
@@ -316,6 +325,7 @@ public final class Shard {
      * Returns this shard without the replacement records that lie entirely within these dots. A member that has
      * observed the dots no longer needs those records.
      */
+    @Internal
     public Shard withoutReplacementsIn(CausalContext dots) {
         Editor editor = new Editor(this);
         forEachReplacement(dots, record -> !record.replaced().leq(dots) || editor.dropReplacement(record));

@@ -52,6 +52,7 @@ public final class Write {
     private final int secondFourBytes;
 
     /** Creates a write. The content array is not copied and must not be modified afterward. */
+    @Internal
     public Write(Dot dot, Key key, byte[] content) {
         this.replica = dot.replica();
         this.sequence = dot.sequence();
@@ -116,6 +117,7 @@ public final class Write {
     }
 
     /** Returns a 64-bit hash of the dot, which is the same on every node. */
+    @Internal
     public long hash() {
         return Fingerprint.of(replica, sequence);
     }

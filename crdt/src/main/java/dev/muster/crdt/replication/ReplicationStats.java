@@ -1,7 +1,7 @@
 package dev.muster.crdt.replication;
 
-import dev.muster.crdt.CrdtMetrics;
-import dev.muster.crdt.HandOverMetrics;
+import dev.muster.crdt.metrics.CrdtMetrics;
+import dev.muster.crdt.metrics.HandOverMetrics;
 import java.util.concurrent.atomic.LongAdder;
 
 /**

@@ -17,7 +17,7 @@ import dev.muster.crdt.replication.ReplicationMessage.ShardDelta;
 import dev.muster.crdt.replication.ReplicationMessage.Summary;
 import dev.muster.crdt.replication.SimulatedCluster.Node;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.NodeId;
 import java.lang.reflect.Field;
 import java.util.HashMap;

@@ -20,7 +20,7 @@ import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

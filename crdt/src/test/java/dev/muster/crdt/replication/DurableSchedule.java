@@ -10,7 +10,7 @@ import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.causal.Key;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

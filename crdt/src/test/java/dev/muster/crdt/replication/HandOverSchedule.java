@@ -20,7 +20,7 @@ import dev.muster.crdt.keyspace.CounterSlot;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.MembershipEvent;
 import java.time.Duration;
 import java.util.ArrayList;

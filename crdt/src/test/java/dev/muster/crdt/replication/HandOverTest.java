@@ -22,7 +22,7 @@ import dev.muster.crdt.handover.HandOver;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

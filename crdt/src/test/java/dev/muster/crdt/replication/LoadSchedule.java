@@ -20,7 +20,7 @@ import dev.muster.crdt.handover.HandOver;
 import dev.muster.crdt.replication.SimulatedCluster.Node;
 import dev.muster.faults.Bandwidth;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.MembershipEvent;
 import java.time.Duration;
 import java.util.ArrayList;

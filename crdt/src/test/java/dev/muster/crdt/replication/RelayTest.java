@@ -13,7 +13,7 @@ import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -11,7 +11,7 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.CounterSlot;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import java.time.Duration;
 import java.util.Random;
 import java.util.Set;

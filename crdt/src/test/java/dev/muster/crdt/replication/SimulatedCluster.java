@@ -6,7 +6,7 @@ import dev.muster.crdt.causal.HybridClock;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.presence.PresenceTopics;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
 import dev.muster.simulation.VirtualNetwork;

@@ -7,7 +7,7 @@ import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.causal.Key;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.NodeId;
 import java.time.Duration;
 import java.util.List;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatException;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
-import dev.muster.runtime.NodeSettings.Storage.Store;
+import dev.muster.runtime.settings.NodeSettings.Storage.Store;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import dev.muster.spring.test.AutoConfigureTestNode;

@@ -1,9 +1,9 @@
 package dev.muster.membership.discovery;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.Witness;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;

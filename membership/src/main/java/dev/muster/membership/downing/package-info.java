@@ -3,7 +3,9 @@
  * split brain resolver, the view of the cluster that they evaluate, and a command that replays the downing decisions in
  * a node's log.
  */
+@Internal
 @NullMarked
 package dev.muster.membership.downing;
 
+import dev.muster.membership.marker.Internal;
 import org.jspecify.annotations.NullMarked;

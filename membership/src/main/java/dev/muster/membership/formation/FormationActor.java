@@ -1,6 +1,5 @@
 package dev.muster.membership.formation;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.discovery.ContactPointDiscovery;
 import dev.muster.membership.discovery.ContactPointSearch;
@@ -8,6 +7,7 @@ import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.exit.NodeFileLocks.ProcessState;
 import dev.muster.membership.formation.FormationCodec.Packet;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.ClusterRecordClient;
 import dev.muster.membership.resolver.DowningExtension;
 import dev.muster.membership.swim.Isolation;

@@ -2,13 +2,13 @@ package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
-import dev.muster.membership.Witness;
 import dev.muster.membership.discovery.ContactPointDiscovery;
 import dev.muster.membership.discovery.ContactPointSearch;
 import dev.muster.membership.discovery.SelfAliasDiscovery;
 import dev.muster.membership.discovery.StoreDiscovery;
 import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.record.ClusterRecordClient;
+import dev.muster.membership.record.Witness;
 import dev.muster.membership.resolver.DowningConfig;
 import dev.muster.membership.resolver.DowningExtension;
 import dev.muster.membership.rules.PlantedFaults;

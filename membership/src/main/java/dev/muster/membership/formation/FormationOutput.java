@@ -1,7 +1,7 @@
 package dev.muster.membership.formation;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.record.ClusterRecord;
 import java.util.List;
 
 /** An action that {@link FormationProtocol} returns for its caller to execute. */

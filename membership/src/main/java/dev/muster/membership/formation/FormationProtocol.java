@@ -1,9 +1,9 @@
 package dev.muster.membership.formation;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.formation.Arbiter.Ruling;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.VoterEvidence;
 import dev.muster.membership.rules.FormationRule;
 import dev.muster.membership.wire.Pure;

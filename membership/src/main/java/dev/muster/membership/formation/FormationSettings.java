@@ -1,5 +1,6 @@
 package dev.muster.membership.formation;
 
+import dev.muster.membership.marker.Internal;
 import java.time.Duration;
 
 /**
@@ -115,6 +116,7 @@ public record FormationSettings(
      * @throws IllegalArgumentException if the source is DNS or a file, because the number of nodes it will return is
      *     unknown
      */
+    @Internal
     public static int defaultInitialNodes(ContactSource source) {
         if (source instanceof ContactSource.Listed listed) {
             return listed.contacts().size() / 2 + 1;

@@ -1,7 +1,7 @@
 package dev.muster.membership.formation;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
+import dev.muster.membership.record.ClusterRecord;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedSet;

@@ -1,7 +1,7 @@
 package dev.muster.membership.formation;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordChallenge;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.VoterEvidence;

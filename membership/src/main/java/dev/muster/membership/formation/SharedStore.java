@@ -1,6 +1,6 @@
 package dev.muster.membership.formation;
 
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.Witness;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package dev.muster.membership.nodelease;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordConfirmation;
 import dev.muster.membership.wire.ClusterFrames;
 import dev.muster.membership.wire.FrameReader;

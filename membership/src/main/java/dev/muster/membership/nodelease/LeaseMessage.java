@@ -1,8 +1,8 @@
 package dev.muster.membership.nodelease;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Standing;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordChallenge;
 import java.util.List;
 

@@ -1,7 +1,5 @@
 package dev.muster.membership.record;
 
-import dev.muster.membership.ClusterRecord;
-import dev.muster.membership.Witness;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 

@@ -1,8 +1,6 @@
 package dev.muster.membership.record;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.Witness;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.exit.NodeFileLocks;
 import dev.muster.membership.exit.PortProber;

@@ -1,6 +1,5 @@
 package dev.muster.membership.record;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import java.time.Duration;
 import java.util.Optional;

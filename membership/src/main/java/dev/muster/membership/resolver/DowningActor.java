@@ -1,6 +1,5 @@
 package dev.muster.membership.resolver;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DowningSettings;
@@ -9,6 +8,7 @@ import dev.muster.membership.downing.Voter;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.nodelease.LeaseCodec;
 import dev.muster.membership.nodelease.SuspendDetector;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.ClusterRecordClient;
 import dev.muster.membership.record.NoStoreAccessException;
 import dev.muster.membership.rules.PlantedFaults;

@@ -1,7 +1,6 @@
 package dev.muster.membership.resolver;
 
 import com.typesafe.config.Config;
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.downing.Decision;
@@ -10,6 +9,7 @@ import dev.muster.membership.downing.ShardRegions;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.exit.NodeFileLocks;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.ClusterRecordClient;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.threads.NodeThreads;

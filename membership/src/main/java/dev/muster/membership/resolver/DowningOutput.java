@@ -1,9 +1,9 @@
 package dev.muster.membership.resolver;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.record.ClusterRecord;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.SortedSet;

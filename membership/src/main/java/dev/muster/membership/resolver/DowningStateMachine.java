@@ -1,6 +1,5 @@
 package dev.muster.membership.resolver;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Accusation;
 import dev.muster.membership.downing.Census;
@@ -22,6 +21,7 @@ import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseOutputs;
 import dev.muster.membership.nodelease.RenewalScheduler;
 import dev.muster.membership.nodelease.Standings;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.ClusterRecordUpdater;
 import dev.muster.membership.record.NoStoreAccessException;
 import dev.muster.membership.record.RecordChallenge;

@@ -6,7 +6,9 @@
  * <p>{@link dev.muster.membership.swim.Swim} is the pure state machine, {@code SwimActor} runs it, and
  * {@link dev.muster.membership.swim.SwimFailureDetector} reports its results to Pekko Cluster.
  */
+@Internal
 @NullMarked
 package dev.muster.membership.swim;
 
+import dev.muster.membership.marker.Internal;
 import org.jspecify.annotations.NullMarked;

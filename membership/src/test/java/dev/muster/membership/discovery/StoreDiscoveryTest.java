@@ -2,9 +2,9 @@ package dev.muster.membership.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.Witness;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;

@@ -2,8 +2,8 @@ package dev.muster.membership.formation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.VoterEvidence;
 import dev.muster.membership.rules.PlantedFaults;
 import java.time.Duration;

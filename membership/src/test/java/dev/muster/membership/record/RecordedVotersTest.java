@@ -7,7 +7,6 @@ import static dev.muster.membership.resolver.DowningHarness.D;
 import static dev.muster.membership.resolver.DowningHarness.E;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
 import dev.muster.membership.downing.PartitionSketch;

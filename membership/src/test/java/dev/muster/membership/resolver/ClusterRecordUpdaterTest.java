@@ -6,8 +6,8 @@ import static dev.muster.membership.resolver.DowningHarness.C;
 import static dev.muster.membership.resolver.DowningHarness.only;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.record.ClusterRecord;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;

@@ -8,13 +8,13 @@ import static dev.muster.membership.resolver.DowningHarness.E;
 import static dev.muster.membership.resolver.DowningHarness.only;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.nodelease.LeaseMessages;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.muster.membership.resolver;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Accusation;
 import dev.muster.membership.downing.Census;
@@ -14,6 +13,7 @@ import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.nodelease.LeaseMessages;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;

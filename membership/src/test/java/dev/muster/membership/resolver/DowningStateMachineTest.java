@@ -14,7 +14,6 @@ import static dev.muster.membership.resolver.DowningHarness.only;
 import static dev.muster.membership.resolver.DowningHarness.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.LeaseMajority;
@@ -23,6 +22,7 @@ import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.swim.Status;
 import java.time.Duration;
 import java.util.ArrayList;

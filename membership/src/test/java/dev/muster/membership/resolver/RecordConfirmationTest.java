@@ -9,8 +9,8 @@ import static dev.muster.membership.resolver.DowningHarness.downs;
 import static dev.muster.membership.resolver.DowningHarness.only;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.downing.DowningSettings;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.rules.PlantedFaults;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package dev.muster.testkit.filter;
 
 import dev.muster.faults.Attachment;
-import dev.muster.faults.Direction;
 import dev.muster.faults.FaultKind;
-import dev.muster.faults.FaultyNetwork;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.FaultyNetwork;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.pekko.ArteryFilter;
 import dev.muster.testkit.process.RemoteAction;

@@ -1,7 +1,7 @@
 package dev.muster.testkit.filter;
 
 import dev.muster.faults.Attachment;
-import dev.muster.faults.Direction;
+import dev.muster.faults.link.Direction;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Collection;

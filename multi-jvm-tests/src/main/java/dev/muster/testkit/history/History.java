@@ -1,5 +1,6 @@
 package dev.muster.testkit.history;
 
+import dev.muster.membership.marker.Internal;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -185,6 +186,7 @@ public final class History {
      *
      * @throws IllegalStateException if the history is full
      */
+    @Internal
     public synchronized void observed(Event.Observation observation) {
         append(observation, 1);
     }
@@ -195,6 +197,7 @@ public final class History {
      * @param atNanos the time at which the kill or stop began; the later time at which the exit was noticed could
      *     produce a false overlap
      */
+    @Internal
     public void nodeEnded(String node, long atNanos) {
         observed(new Event.NodeEnded(atNanos, node));
     }

@@ -1,5 +1,6 @@
 package dev.muster.testkit.history;
 
+import dev.muster.membership.marker.Internal;
 import java.io.Serializable;
 import java.util.Collection;
 import java.util.List;
@@ -20,6 +21,7 @@ public sealed interface Operation extends Serializable {
     String key();
 
     /** Returns the tokens that represent this operation in a transcript's text and in the evidence of a verdict. */
+    @Internal
     List<String> words();
 
     /**
@@ -30,11 +32,13 @@ public sealed interface Operation extends Serializable {
      *
      * @throws IllegalArgumentException if the value has the wrong type
      */
+    @Internal
     default Result answer(@Nullable Object value) {
         return new Result.Done();
     }
 
     /** Returns whether {@code result} has the right type for this operation. */
+    @Internal
     default boolean isAnsweredBy(Result result) {
         return result instanceof Result.Done;
     }
@@ -54,6 +58,7 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("counter-add", key, Long.toString(delta));
         }
@@ -67,11 +72,13 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("counter-read", key);
         }
 
         @Override
+        @Internal
         public Result answer(@Nullable Object value) {
             if (value instanceof Number number) {
                 return new Result.Count(number.longValue());
@@ -80,6 +87,7 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public boolean isAnsweredBy(Result result) {
             return result instanceof Result.Count;
         }
@@ -94,6 +102,7 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("set-add", key, element);
         }
@@ -108,6 +117,7 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("set-remove", key, element);
         }
@@ -121,11 +131,13 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("set-read", key);
         }
 
         @Override
+        @Internal
         public Result answer(@Nullable Object value) {
             if (value instanceof Collection<?> elements) {
                 TreeSet<String> names = new TreeSet<>();
@@ -136,6 +148,7 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public boolean isAnsweredBy(Result result) {
             return result instanceof Result.Elements;
         }
@@ -150,6 +163,7 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("write", key, value);
         }
@@ -163,17 +177,20 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("read", key);
         }
 
         @Override
+        @Internal
         public Result answer(@Nullable Object value) {
             Object unwrapped = value instanceof Optional<?> optional ? optional.orElse(null) : value;
             return new Result.Value(unwrapped == null ? null : unwrapped.toString());
         }
 
         @Override
+        @Internal
         public boolean isAnsweredBy(Result result) {
             return result instanceof Result.Value;
         }
@@ -193,11 +210,13 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return expected == null ? List.of("put-if-absent", key, next) : List.of("cas", key, expected, next);
         }
 
         @Override
+        @Internal
         public Result answer(@Nullable Object value) {
             if (value instanceof Boolean swapped) {
                 return swapped ? new Result.Swapped() : new Result.Mismatch();
@@ -206,6 +225,7 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public boolean isAnsweredBy(Result result) {
             return result instanceof Result.Swapped || result instanceof Result.Mismatch;
         }
@@ -230,6 +250,7 @@ public sealed interface Operation extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("send", sender, receiver, Long.toString(sequence));
         }

@@ -1,5 +1,6 @@
 package dev.muster.testkit.history;
 
+import dev.muster.membership.marker.Internal;
 import java.io.Serializable;
 import java.util.List;
 
@@ -10,11 +11,13 @@ import java.util.List;
 public sealed interface Outcome extends Serializable {
 
     /** Returns the tokens that represent this outcome in the evidence of a verdict. */
+    @Internal
     List<String> words();
 
     /** The operation took effect exactly once, between its start and its end. */
     record Ok(Result result) implements Outcome {
         @Override
+        @Internal
         public List<String> words() {
             return List.of("ok", String.join(" ", result.words()));
         }
@@ -32,6 +35,7 @@ public sealed interface Outcome extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("fail", why);
         }
@@ -49,6 +53,7 @@ public sealed interface Outcome extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return List.of("info", why);
         }

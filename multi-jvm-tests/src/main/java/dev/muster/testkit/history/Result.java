@@ -1,5 +1,6 @@
 package dev.muster.testkit.history;
 
+import dev.muster.membership.marker.Internal;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -12,11 +13,13 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Result extends Serializable {
 
     /** Returns the tokens that represent this result in a transcript's text and in the evidence of a verdict. */
+    @Internal
     List<String> words();
 
     /** The result of an update that returns no value. */
     record Done() implements Result {
         @Override
+        @Internal
         public List<String> words() {
             return List.of("done");
         }
@@ -25,6 +28,7 @@ public sealed interface Result extends Serializable {
     /** The value that a counter read returned. */
     record Count(long value) implements Result {
         @Override
+        @Internal
         public List<String> words() {
             return List.of("count", Long.toString(value));
         }
@@ -43,6 +47,7 @@ public sealed interface Result extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             List<String> words = new ArrayList<>(elements.size() + 1);
             words.add("elements");
@@ -63,6 +68,7 @@ public sealed interface Result extends Serializable {
         }
 
         @Override
+        @Internal
         public List<String> words() {
             return value == null ? List.of("absent") : List.of("value", value);
         }
@@ -71,6 +77,7 @@ public sealed interface Result extends Serializable {
     /** A compare-and-set found the expected value and wrote the new one. */
     record Swapped() implements Result {
         @Override
+        @Internal
         public List<String> words() {
             return List.of("swapped");
         }
@@ -79,6 +86,7 @@ public sealed interface Result extends Serializable {
     /** A compare-and-set found a different value and wrote nothing. */
     record Mismatch() implements Result {
         @Override
+        @Internal
         public List<String> words() {
             return List.of("mismatch");
         }

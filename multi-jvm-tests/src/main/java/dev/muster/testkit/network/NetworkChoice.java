@@ -1,8 +1,8 @@
 package dev.muster.testkit.network;
 
 import dev.muster.faults.FaultKind;
-import dev.muster.faults.FaultyNetwork;
 import dev.muster.faults.NetworkMode;
+import dev.muster.faults.link.FaultyNetwork;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.EnumMap;

@@ -1,8 +1,8 @@
 package dev.muster.testkit.network;
 
 import dev.muster.faults.Attachment;
-import dev.muster.faults.FaultyNetwork;
 import dev.muster.faults.NetworkMode;
+import dev.muster.faults.link.FaultyNetwork;
 import dev.muster.testkit.filter.FilterNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,7 +4,7 @@ import static dev.muster.suites.locks.LockHolder.acquire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.FaultKind;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;

@@ -2,8 +2,8 @@ package dev.muster.testkit.filter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkState;
 import dev.muster.membership.PeerHealth;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;

@@ -3,10 +3,10 @@ package dev.muster.testkit.filter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.faults.Direction;
 import dev.muster.faults.FaultKind;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

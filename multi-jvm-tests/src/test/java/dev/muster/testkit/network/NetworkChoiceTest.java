@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.faults.Attachment;
-import dev.muster.faults.Direction;
 import dev.muster.faults.FaultKind;
-import dev.muster.faults.FaultyNetwork;
-import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.FaultyNetwork;
+import dev.muster.faults.link.LinkState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;

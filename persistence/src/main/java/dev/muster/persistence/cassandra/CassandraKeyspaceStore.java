@@ -1,6 +1,6 @@
 package dev.muster.persistence.cassandra;
 
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.Witness;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.persistence.store.EntityJournal;

@@ -1,7 +1,7 @@
 package dev.muster.persistence.cassandra;
 
 import com.typesafe.config.Config;
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.Witness;
 import dev.muster.membership.threads.NodeThreads;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorSystem;

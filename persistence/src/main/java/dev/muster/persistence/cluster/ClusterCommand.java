@@ -2,8 +2,8 @@ package dev.muster.persistence.cluster;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.command.CommandArguments;

@@ -1,9 +1,9 @@
 package dev.muster.persistence.cluster;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.Witness;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

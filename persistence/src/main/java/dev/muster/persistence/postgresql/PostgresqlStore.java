@@ -1,9 +1,9 @@
 package dev.muster.persistence.postgresql;
 
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.Witness;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.persistence.JournalMetrics;
-import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.health.JournalMetrics;
+import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.reading.StoreReader;

@@ -1,7 +1,7 @@
 package dev.muster.persistence.postgresql;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.record.ActivityWitness;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.persistence.plugin.NodeListFormat;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;

@@ -1,7 +1,7 @@
 package dev.muster.persistence.provider;
 
 import com.typesafe.config.Config;
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.postgresql.PostgresqlSetup;
 import dev.muster.persistence.postgresql.PostgresqlStore;
 import dev.muster.persistence.postgresql.connection.Database;

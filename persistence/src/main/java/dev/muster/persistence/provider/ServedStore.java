@@ -1,6 +1,6 @@
 package dev.muster.persistence.provider;
 
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 

@@ -1,7 +1,7 @@
 package dev.muster.persistence.provider;
 
 import com.typesafe.config.Config;
-import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.sqlite.Retirement;
 import dev.muster.persistence.sqlite.ServedFile;
 import dev.muster.persistence.sqlite.SqliteFile;

@@ -1,8 +1,8 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.persistence.StoreFault;
-import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.health.StoreFault;
+import dev.muster.persistence.health.StoreHealth;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;

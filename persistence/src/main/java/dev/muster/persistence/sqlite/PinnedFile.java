@@ -1,7 +1,7 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -2,7 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.threads.ContextualFuture;
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,6 @@
 package dev.muster.persistence.sqlite;
 
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -1,8 +1,8 @@
 package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.persistence.StoreFault;
-import dev.muster.persistence.StoreFault.Kind;
+import dev.muster.persistence.health.StoreFault;
+import dev.muster.persistence.health.StoreFault.Kind;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Optional;

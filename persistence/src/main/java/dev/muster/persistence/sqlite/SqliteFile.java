@@ -1,7 +1,7 @@
 package dev.muster.persistence.sqlite;
 
-import dev.muster.membership.Witness;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.record.Witness;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.ResultSet;

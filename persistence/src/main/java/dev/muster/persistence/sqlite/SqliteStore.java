@@ -1,6 +1,6 @@
 package dev.muster.persistence.sqlite;
 
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.Witness;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.CommitNotices;

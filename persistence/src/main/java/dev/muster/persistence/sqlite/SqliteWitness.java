@@ -1,7 +1,7 @@
 package dev.muster.persistence.sqlite;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.record.ActivityWitness;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.persistence.plugin.NodeListFormat;
 import java.nio.file.Path;
 import java.sql.Connection;

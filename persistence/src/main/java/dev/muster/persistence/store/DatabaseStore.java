@@ -1,6 +1,6 @@
 package dev.muster.persistence.store;
 
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.Witness;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
@@ -10,7 +10,7 @@ import dev.muster.membership.store.SnapshotRange;
 import dev.muster.membership.store.StateFence;
 import dev.muster.membership.store.Store;
 import dev.muster.persistence.EventLog;
-import dev.muster.persistence.JournalMetrics;
+import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.persistence.plugin.LostWriteRegistry;
 import dev.muster.persistence.plugin.PekkoValues;
 import dev.muster.persistence.plugin.PluginFutures;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.postgresql.PostgresqlWitness;
 import dev.muster.persistence.postgresql.TestPostgresql;

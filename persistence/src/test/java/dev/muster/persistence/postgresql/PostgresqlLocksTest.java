@@ -8,7 +8,7 @@ import static dev.muster.persistence.postgresql.StoreClient.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.store.StateFence;
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.store.EntityJournal;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.persistence.store.Snapshots;

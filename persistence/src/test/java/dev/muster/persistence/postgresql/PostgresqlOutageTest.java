@@ -11,7 +11,7 @@ import static org.awaitility.Awaitility.await;
 import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.postgresql.connection.StartupCheck;

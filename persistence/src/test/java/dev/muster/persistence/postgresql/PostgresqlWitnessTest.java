@@ -1,7 +1,7 @@
 package dev.muster.persistence.postgresql;
 
 import com.typesafe.config.Config;
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.Witness;
 import dev.muster.persistence.WitnessContract;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Tag;

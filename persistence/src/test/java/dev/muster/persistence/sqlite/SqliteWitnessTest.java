@@ -3,9 +3,9 @@ package dev.muster.persistence.sqlite;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.Witness;
 import dev.muster.persistence.WitnessContract;
 import java.nio.file.Path;
 import java.time.Duration;

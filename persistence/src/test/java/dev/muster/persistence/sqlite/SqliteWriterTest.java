@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.FencedException;
-import dev.muster.persistence.StoreFault;
-import dev.muster.persistence.StoreFault.Kind;
+import dev.muster.persistence.health.StoreFault;
+import dev.muster.persistence.health.StoreFault.Kind;
 import dev.muster.persistence.sqlite.SqliteSettings.Synchronous;
 import java.nio.file.Files;
 import java.nio.file.Path;

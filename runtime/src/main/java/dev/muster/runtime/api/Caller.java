@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.membership.marker.Internal;
 import dev.muster.sharding.RequestContext;
 import java.net.InetAddress;
 import java.security.cert.X509Certificate;
@@ -49,11 +50,13 @@ public final class Caller {
     }
 
     /** Returns a copy with the certificate chain that the server has verified. */
+    @Internal
     public Caller withCertificates(List<X509Certificate> chain) {
         return new Caller(address, headers, List.copyOf(chain), principal, context);
     }
 
     /** Returns a copy with the name of the authenticated user. */
+    @Internal
     public Caller withPrincipal(String name) {
         return new Caller(address, headers, certificates, Objects.requireNonNull(name, "name"), context);
     }

@@ -2,7 +2,7 @@ package dev.muster.runtime.config;
 
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.HostName;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.settings.NodeSettings;
 import java.util.Collection;
 
 /**

@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import dev.muster.membership.address.HostName;
 import dev.muster.persistence.cassandra.DriverVariables;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.settings.NodeSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

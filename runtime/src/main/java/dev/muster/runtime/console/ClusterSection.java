@@ -2,7 +2,7 @@ package dev.muster.runtime.console;
 
 import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.downing.Decision;
-import dev.muster.persistence.JournalMetrics;
+import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.runtime.admin.AdminViews;
 import dev.muster.runtime.feature.ConsoleSection;
 import dev.muster.runtime.feature.NodeServices;

@@ -25,6 +25,7 @@ public final class Readiness {
     private volatile Consumer<BooleanSupplier> onAdded = passes -> {};
 
     /** Creates an instance without checks, which reports that it is ready. */
+    @Internal
     public Readiness() {}
 
     /**

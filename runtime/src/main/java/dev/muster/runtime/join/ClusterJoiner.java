@@ -1,10 +1,8 @@
 package dev.muster.runtime.join;
 
 import dev.muster.membership.ClusterFormation;
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.Witness;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationLauncher;
@@ -12,9 +10,11 @@ import dev.muster.membership.formation.FormationSettings;
 import dev.muster.membership.formation.FormationStatus;
 import dev.muster.membership.formation.SharedStore;
 import dev.muster.membership.formation.StrangerException;
+import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.Witness;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.runtime.store.NodeStore;
 import java.time.Duration;
 import java.util.Collection;

@@ -1,9 +1,9 @@
 package dev.muster.runtime.join;
 
-import dev.muster.membership.ClusterRecord;
-import dev.muster.membership.Witness;
 import dev.muster.membership.record.ActivityWitness;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.NoStoreAccessException;
+import dev.muster.membership.record.Witness;
 import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

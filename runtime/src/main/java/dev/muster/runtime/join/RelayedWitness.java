@@ -1,11 +1,11 @@
 package dev.muster.runtime.join;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
-import dev.muster.membership.Witness;
 import dev.muster.membership.record.ActivityWitness;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.NoStoreAccessException;
+import dev.muster.membership.record.Witness;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.threads.NodeThreads;

@@ -1,15 +1,15 @@
 package dev.muster.runtime.node;
 
-import dev.muster.crdt.CrdtMetrics;
-import dev.muster.crdt.HandOverMetrics;
+import dev.muster.crdt.metrics.CrdtMetrics;
+import dev.muster.crdt.metrics.HandOverMetrics;
 import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
-import dev.muster.persistence.JournalMetrics;
-import dev.muster.persistence.StoreFault;
-import dev.muster.persistence.StoreHealth;
+import dev.muster.persistence.health.JournalMetrics;
+import dev.muster.persistence.health.StoreFault;
+import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.sqlite.JournalFiles;
 import dev.muster.runtime.feature.MetricList;
 import dev.muster.runtime.feature.NodeServices;

@@ -1,7 +1,7 @@
 package dev.muster.runtime.shutdown;
 
 import dev.muster.membership.swim.SwimExtension;
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import dev.muster.runtime.StartFailure;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -2,6 +2,7 @@ package dev.muster.runtime.timeline;
 
 import dev.muster.membership.Subscription;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.marker.Internal;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -30,6 +31,7 @@ public final class Timeline {
     private long lastSequence;
 
     /** Creates an empty timeline that takes its timestamps from {@code clock}. */
+    @Internal
     public Timeline(Clock clock) {
         this.clock = clock;
     }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.SerializableString;
 import com.fasterxml.jackson.core.io.CharacterEscapes;
 import com.fasterxml.jackson.core.io.SerializedString;
+import dev.muster.membership.marker.Internal;
 import dev.muster.sharding.bridge.ValueCodec;
 import dev.muster.sharding.foundation.codec.TypeCodec;
 import dev.muster.sharding.foundation.json.InvalidJsonException;
@@ -75,6 +76,7 @@ public final class Json {
      * Returns {@code text} as a JSON string literal, including the quotes. In addition to what JSON requires, {@code <}
      * is escaped, so that the result can be embedded in an HTML script element.
      */
+    @Internal
     public static String quote(String text) {
         Objects.requireNonNull(text, "text");
         return write(json -> json.writeString(text));

@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.address.HostName;
+import dev.muster.membership.marker.Internal;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.http.RequestHead;
@@ -60,6 +61,7 @@ public final class Pages implements AutoCloseable {
      * Creates an instance that serves {@code routes}, which must not change afterward, and accepts no additional host
      * names.
      */
+    @Internal
     public Pages(Routes routes) {
         this(routes, List.of());
     }
@@ -70,6 +72,7 @@ public final class Pages implements AutoCloseable {
      * @param names the host names whose pages may send requests even if a reverse proxy has replaced the Host header; a
      *     node passes {@code muster.web-names}
      */
+    @Internal
     public Pages(Routes routes, List<String> names) {
         this.routes = routes;
         this.site = new SiteHeaders(

@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.Internal;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.memory.RequestBodies;
@@ -50,6 +51,7 @@ public final class Routes {
     private final @Nullable String securityPolicy;
 
     /** Creates an empty table without a token, so that routes added through {@link #withToken} reject every request. */
+    @Internal
     public Routes() {
         this(WebToken.NONE, HttpMemory.standalone());
     }
@@ -143,6 +145,7 @@ public final class Routes {
      *
      * @param handler must not block
      */
+    @Internal
     public Routes quick(String path, Handler handler) {
         return addRoute("GET", path, Kind.PROBE, completed(handler), null);
     }
@@ -236,6 +239,7 @@ public final class Routes {
      *
      * @throws IllegalArgumentException if the number is not positive
      */
+    @Internal
     public Routes limitStreams(int max) {
         if (max < 1) {
             throw new IllegalArgumentException("the limit of open streams must be positive, was " + max);
@@ -245,11 +249,13 @@ public final class Routes {
     }
 
     /** Returns the number of open event streams on all routes. Thread safe. */
+    @Internal
     public int openStreamCount() {
         return streamLimit.open();
     }
 
     /** Returns how many clients of event streams were disconnected because they stopped reading. Thread safe. */
+    @Internal
     public long cutOffStreamCount() {
         return routes.stream()
                 .map(Route::stream)
@@ -310,6 +316,7 @@ public final class Routes {
     }
 
     /** Returns the streams that {@link #events(String, Supplier)} has added to this table. */
+    @Internal
     public List<EventStream> streams() {
         return List.copyOf(streams);
     }

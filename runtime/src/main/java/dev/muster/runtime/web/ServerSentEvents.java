@@ -2,6 +2,7 @@ package dev.muster.runtime.web;
 
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.Replicated;
+import dev.muster.membership.marker.Internal;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Topic;
@@ -290,6 +291,7 @@ public final class ServerSentEvents {
      * @param lastEventId the request's {@code Last-Event-ID} header, or null. A watch ignores it. If it is not a
      *     position, a feed sends {@code gap} and continues from now
      */
+    @Internal
     public Flow.Publisher<ServerSentEvent> open(@Nullable String lastEventId) {
         return open(lastEventId, SourceMarks.Frequency.NEVER);
     }

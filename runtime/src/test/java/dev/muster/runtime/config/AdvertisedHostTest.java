@@ -3,7 +3,7 @@ package dev.muster.runtime.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.ContactPoint;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.settings.NodeSettings;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;
+import dev.muster.runtime.settings.NodeSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

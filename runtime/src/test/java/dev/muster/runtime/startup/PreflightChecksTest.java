@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.settings.NodeSettings;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

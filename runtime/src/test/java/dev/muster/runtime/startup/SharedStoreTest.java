@@ -3,10 +3,10 @@ package dev.muster.runtime.startup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.Witness;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.Witness;
 import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;

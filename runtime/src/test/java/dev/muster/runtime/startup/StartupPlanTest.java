@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.runtime.NodeSettings;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.config.ConfigWarnings;
 import dev.muster.runtime.config.RiskyPekkoSettings;
+import dev.muster.runtime.settings.NodeSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.sharding.core.journal.JournalSession;
 import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.journal.UnloadableSnapshot;

@@ -1,9 +1,9 @@
 package dev.muster.samples.demo;
 
 import dev.muster.faults.Attachment;
-import dev.muster.faults.Direction;
-import dev.muster.faults.FaultyNetwork;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.FaultyNetwork;
+import dev.muster.faults.link.LinkState;
 import dev.muster.faults.nftables.NftablesNetwork;
 import dev.muster.faults.proxy.ProxyNetwork;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.muster.faults;
 
+import dev.muster.faults.link.FaultyNetwork;
 import java.util.List;
 
 /**

@@ -1,5 +1,7 @@
 package dev.muster.faults;
 
+import dev.muster.faults.marker.Internal;
+
 /**
  * The capacity of one direction between two nodes. Messages wait in a queue, and a message that finds the queue full is
  * dropped.
@@ -24,11 +26,13 @@ public record Bandwidth(long bytesPerSecond, long queueBytes) {
     }
 
     /** Returns whether the rate is limited. */
+    @Internal
     public boolean isLimited() {
         return bytesPerSecond != Long.MAX_VALUE;
     }
 
     /** Returns the time in nanoseconds that it takes to transmit {@code bytes} at this rate. */
+    @Internal
     public long nanosFor(long bytes) {
         return (long) (bytes * 1e9 / bytesPerSecond);
     }

@@ -1,5 +1,6 @@
 package dev.muster.faults;
 
+import dev.muster.faults.marker.Internal;
 import java.util.Locale;
 
 /**
@@ -15,6 +16,7 @@ public enum ConnectionType {
     ALL;
 
     /** Returns the keyword of this type in a plan, which is its name in lower case. */
+    @Internal
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -1,5 +1,8 @@
 package dev.muster.faults;
 
+import dev.muster.faults.link.Chance;
+import dev.muster.faults.marker.Internal;
+
 /**
  * The latency distribution of a link: uniform between two bounds, plus an optional exponential tail. The wider the
  * range, the more often messages are reordered.
@@ -38,6 +41,7 @@ public record Delay(long leastNanos, long mostNanos, long tailMeanNanos) {
     }
 
     /** Samples a delay in nanoseconds. The same random bits always give the same delay. */
+    @Internal
     public long drawn(long bits) {
         long uniform = leastNanos + Chance.below(bits, mostNanos - leastNanos + 1);
         if (tailMeanNanos == 0) {

@@ -1,5 +1,10 @@
 package dev.muster.faults;
 
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.Directions;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
+import dev.muster.faults.marker.Internal;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -46,6 +51,7 @@ public sealed interface Effect {
          *
          * @param random chooses the directions of a {@link Partial} partition; other effects ignore it
          */
+        @Internal
         SortedSet<Direction> directions(RandomGenerator random);
     }
 
@@ -60,6 +66,7 @@ public sealed interface Effect {
          * @param before the behavior of the link without this effect
          * @return the behavior of the link with this effect
          */
+        @Internal
         LinkFaults on(LinkFaults before);
     }
 
@@ -161,6 +168,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public SortedSet<Direction> directions(RandomGenerator random) {
             return Directions.between(links.from(), links.to());
         }
@@ -190,6 +198,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public SortedSet<Direction> directions(RandomGenerator random) {
             return Directions.bothWays(left, right);
         }
@@ -222,6 +231,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public SortedSet<Direction> directions(RandomGenerator random) {
             return Directions.bothWays(left, right);
         }
@@ -251,6 +261,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public SortedSet<Direction> directions(RandomGenerator random) {
             return Directions.bothWays(without(left, via), without(right, via));
         }
@@ -280,6 +291,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public SortedSet<Direction> directions(RandomGenerator random) {
             return Directions.betweenNonNeighbors(names);
         }
@@ -316,6 +328,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public SortedSet<Direction> directions(RandomGenerator random) {
             return Directions.randomSubset(random, share, left, right);
         }
@@ -339,6 +352,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public LinkFaults on(LinkFaults before) {
             return applyProbability(kind, probability, before);
         }
@@ -369,6 +383,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public LinkFaults on(LinkFaults before) {
             return before.withDelay(delay);
         }
@@ -387,6 +402,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public LinkFaults on(LinkFaults before) {
             return before.withBandwidth(bandwidth);
         }
@@ -405,6 +421,7 @@ public sealed interface Effect {
         }
 
         @Override
+        @Internal
         public LinkFaults on(LinkFaults before) {
             return before.withReordering(reordering);
         }
@@ -430,6 +447,7 @@ public sealed interface Effect {
          *
          * @param names all node names; used only if the effect applies to all links
          */
+        @Internal
         public SortedSet<Direction> pairs(Collection<String> names) {
             SortedSet<Direction> pairs = new TreeSet<>();
             for (Direction direction : Directions.resolve(links, names)) {
@@ -463,6 +481,7 @@ public sealed interface Effect {
          *
          * @param names all node names; used only if the effect applies to all links
          */
+        @Internal
         public SortedSet<Direction> directions(Collection<String> names) {
             return Directions.resolve(links, names);
         }
@@ -485,6 +504,7 @@ public sealed interface Effect {
         }
 
         /** Returns whether the direction leads from or to the node. */
+        @Internal
         public boolean covers(Direction direction) {
             return direction.from().equals(name) || direction.to().equals(name);
         }
@@ -511,6 +531,7 @@ public sealed interface Effect {
         }
 
         /** Returns whether the effect applies to the node {@code name}. */
+        @Internal
         public boolean covers(String name) {
             return names.isEmpty() || names.contains(name);
         }

@@ -1,5 +1,6 @@
 package dev.muster.faults;
 
+import dev.muster.faults.marker.Internal;
 import java.util.Locale;
 
 /**
@@ -57,6 +58,7 @@ public enum FaultKind {
     PROXY_RESTART;
 
     /** Returns the keyword of this kind in a plan: its name in lower case with hyphens, such as {@code disk-full}. */
+    @Internal
     public String word() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -65,6 +67,7 @@ public enum FaultKind {
      * Returns whether a fault of this kind is instantaneous and so has no duration. This is true for {@link #RESTART},
      * {@link #RESET} and {@link #DEAD_CONNECTION}.
      */
+    @Internal
     public boolean isInstant() {
         return this == RESTART || this == RESET || this == DEAD_CONNECTION;
     }

@@ -1,5 +1,6 @@
 package dev.muster.faults;
 
+import dev.muster.faults.marker.Internal;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -116,6 +117,7 @@ public record FaultPlan(List<Fault> faults) {
      * @return this plan
      * @throws IllegalArgumentException if a fault names another node
      */
+    @Internal
     public FaultPlan requireNames(Collection<String> names) {
         for (Fault fault : faults) {
             List<String> unknown = fault.effect().names().stream()

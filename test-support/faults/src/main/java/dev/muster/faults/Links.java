@@ -1,5 +1,8 @@
 package dev.muster.faults;
 
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.Directions;
+import dev.muster.faults.marker.Internal;
 import java.util.List;
 
 /**
@@ -41,7 +44,8 @@ public record Links(List<String> from, List<String> to) {
     }
 
     /** Returns whether the two lists name the direction. Always false for {@link #ALL}. */
-    boolean explicitlyIncludes(Direction direction) {
+    @Internal
+    public boolean explicitlyIncludes(Direction direction) {
         return from.contains(direction.from()) && to.contains(direction.to());
     }
 

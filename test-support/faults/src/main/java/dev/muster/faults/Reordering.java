@@ -1,5 +1,7 @@
 package dev.muster.faults;
 
+import dev.muster.faults.link.Chance;
+
 /**
  * A fault that holds some messages back, so that later messages overtake them.
  *
@@ -16,7 +18,7 @@ public record Reordering(double probability, long byNanos) {
      * @throws IllegalArgumentException if a value is out of range
      */
     public Reordering {
-        requireProbability("reordering", probability);
+        Chance.requireProbability("reordering", probability);
         if (byNanos < 0 || byNanos >= 1L << 60) {
             throw new IllegalArgumentException("byNanos must be at least 0 and below 2^60, was " + byNanos);
         }
@@ -26,9 +28,4 @@ public record Reordering(double probability, long byNanos) {
      * Declared here because the constants of {@link LinkFaults} depend on this class, and a dependency back would
      * create a class initialization cycle.
      */
-    static void requireProbability(String name, double value) {
-        if (!(value >= 0 && value < 1)) {
-            throw new IllegalArgumentException(name + " must be at least 0 and below 1, was " + value);
-        }
-    }
 }

@@ -1,5 +1,6 @@
 package dev.muster.faults;
 
+import dev.muster.faults.link.Chance;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

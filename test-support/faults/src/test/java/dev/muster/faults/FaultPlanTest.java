@@ -3,6 +3,8 @@ package dev.muster.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.faults.link.Chance;
+import dev.muster.faults.link.Direction;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;

@@ -1,11 +1,11 @@
 package dev.muster.simulation;
 
-import dev.muster.faults.ActiveFaults;
-import dev.muster.faults.Direction;
 import dev.muster.faults.Effect;
 import dev.muster.faults.Fault;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
+import dev.muster.faults.link.ActiveFaults;
+import dev.muster.faults.link.Direction;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;

@@ -1,9 +1,9 @@
 package dev.muster.simulation;
 
 import dev.muster.faults.Bandwidth;
-import dev.muster.faults.Chance;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.Chance;
+import dev.muster.faults.link.LinkFaults;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

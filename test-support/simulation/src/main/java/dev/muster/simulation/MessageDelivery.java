@@ -1,6 +1,6 @@
 package dev.muster.simulation;
 
-import dev.muster.faults.Chance;
+import dev.muster.faults.link.Chance;
 
 /**
  * The delivery of one copy of a message to a specific process. If the process has crashed or restarted in the meantime,

@@ -1,7 +1,7 @@
 package dev.muster.simulation;
 
-import dev.muster.faults.Chance;
 import dev.muster.faults.Slowness;
+import dev.muster.faults.link.Chance;
 
 /**
  * Simulates a slow process. The process runs only during short time slices with random gaps between them, and each task

@@ -1,7 +1,7 @@
 package dev.muster.simulation;
 
-import dev.muster.faults.Chance;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.Chance;
+import dev.muster.faults.link.LinkFaults;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.muster.simulation;
 
-import dev.muster.faults.Chance;
-import dev.muster.faults.Direction;
 import dev.muster.faults.Effect;
-import dev.muster.faults.LinkFaults;
 import dev.muster.faults.PauseMode;
 import dev.muster.faults.Slowness;
+import dev.muster.faults.link.Chance;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkFaults;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;

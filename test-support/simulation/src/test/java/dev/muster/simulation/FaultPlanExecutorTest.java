@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.faults.Fault;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

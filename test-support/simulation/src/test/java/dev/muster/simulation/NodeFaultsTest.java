@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.faults.Delay;
 import dev.muster.faults.DrainOrder;
-import dev.muster.faults.LinkFaults;
 import dev.muster.faults.PauseMode;
 import dev.muster.faults.Slowness;
+import dev.muster.faults.link.LinkFaults;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;

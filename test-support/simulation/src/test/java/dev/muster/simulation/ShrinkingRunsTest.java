@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.Fault;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.Shrinking;
+import dev.muster.faults.plan.Shrinking;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.muster.spring.web;
 
 import dev.muster.membership.address.HostName;
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.runtime.web.NodeRoutes;
 import java.util.Optional;
 

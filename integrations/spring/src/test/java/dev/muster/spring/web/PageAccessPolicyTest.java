@@ -2,7 +2,7 @@ package dev.muster.spring.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.runtime.NodeSettings;
+import dev.muster.runtime.settings.NodeSettings;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;

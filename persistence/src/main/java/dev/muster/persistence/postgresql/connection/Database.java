@@ -3,7 +3,7 @@ package dev.muster.persistence.postgresql.connection;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.postgresql.connection.SharedConnections.Use;
 import java.sql.Connection;
 import java.sql.SQLException;

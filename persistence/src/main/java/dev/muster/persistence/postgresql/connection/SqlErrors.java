@@ -1,6 +1,6 @@
 package dev.muster.persistence.postgresql.connection;
 
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.sql.SQLException;

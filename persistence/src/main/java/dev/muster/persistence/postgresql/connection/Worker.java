@@ -2,7 +2,7 @@ package dev.muster.persistence.postgresql.connection;
 
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package dev.muster.persistence.postgresql.connection;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.persistence.StoreFault;
+import dev.muster.persistence.health.StoreFault;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.typesafe.config.ConfigFactory;
-import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.persistence.Ledger;
 import dev.muster.persistence.PluginFixture;
 import dev.muster.persistence.sqlite.SqliteConfig;

@@ -2,12 +2,12 @@ package dev.muster.sharding.bridge.startup;
 
 import static dev.muster.sharding.bridge.startup.StoreChecks.HOSTED_BY;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
-import dev.muster.membership.Witness;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordChallenge;
 import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.Witness;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

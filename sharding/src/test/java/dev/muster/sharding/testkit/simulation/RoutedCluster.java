@@ -61,7 +61,7 @@ public final class RoutedCluster implements AutoCloseable {
                 new SimulatedCluster.Options(1, false, false));
         this.random = simulation.scheduler().random();
         this.observer = observer;
-        this.settings = new ShardingSettings(random.nextInt(2, 7));
+        this.settings = ShardingSettings.defaults().withShards(random.nextInt(2, 7));
         this.maxLatencyMicros = random.nextBoolean() ? 2_000 : 30_000;
         this.maxGossipMillis = random.nextBoolean() ? 50 : 800;
         this.errorListener =

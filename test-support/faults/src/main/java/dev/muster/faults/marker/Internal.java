@@ -7,12 +7,12 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a package that is not part of Muster's API. Its types are public only for Muster's other packages, and may
- * change or disappear in any release. The package is left out of the Javadoc.
+ * Marks a package or a method that is not part of Muster's API. It is public only for Muster's other packages, and may
+ * change or disappear in any release. Such a package is left out of the Javadoc.
  *
  * <p>This module depends on no other, so it cannot use the annotation in {@code membership}.
  */
 @Documented
-@Retention(RetentionPolicy.CLASS)
-@Target(ElementType.PACKAGE)
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.PACKAGE, ElementType.METHOD})
 public @interface Internal {}

@@ -2,10 +2,10 @@ package dev.muster.faults.namespaces;
 
 import dev.muster.faults.Bandwidth;
 import dev.muster.faults.Delay;
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
 import dev.muster.faults.Reordering;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import dev.muster.faults.packet.PacketSwitch;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.muster.faults.nftables;
 
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
 import dev.muster.faults.Reordering;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,11 +1,11 @@
 package dev.muster.faults.nftables;
 
 import dev.muster.faults.Attachment;
-import dev.muster.faults.Direction;
 import dev.muster.faults.FaultKind;
-import dev.muster.faults.FaultyNetwork;
-import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.FaultyNetwork;
+import dev.muster.faults.link.LinkState;
 import dev.muster.faults.machine.JvmDeathHook;
 import java.io.IOException;
 import java.io.UncheckedIOException;

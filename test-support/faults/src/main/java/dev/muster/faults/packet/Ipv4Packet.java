@@ -1,6 +1,6 @@
 package dev.muster.faults.packet;
 
-import dev.muster.faults.Chance;
+import dev.muster.faults.link.Chance;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 

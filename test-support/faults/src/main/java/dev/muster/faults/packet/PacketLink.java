@@ -1,9 +1,9 @@
 package dev.muster.faults.packet;
 
 import dev.muster.faults.Bandwidth;
-import dev.muster.faults.Chance;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Chance;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;

@@ -1,7 +1,7 @@
 package dev.muster.faults.packet;
 
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;

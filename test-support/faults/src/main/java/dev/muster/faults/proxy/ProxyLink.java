@@ -1,6 +1,6 @@
 package dev.muster.faults.proxy;
 
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.LinkState;
 
 /**
  * The faults and traffic counters of one direction, either between two nodes or between a node and external clients.

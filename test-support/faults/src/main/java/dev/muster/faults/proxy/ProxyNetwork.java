@@ -1,13 +1,13 @@
 package dev.muster.faults.proxy;
 
 import dev.muster.faults.Attachment;
-import dev.muster.faults.Direction;
 import dev.muster.faults.FaultKind;
-import dev.muster.faults.FaultyNetwork;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
 import dev.muster.faults.Reordering;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.FaultyNetwork;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,8 +1,8 @@
 package dev.muster.faults.proxy;
 
-import dev.muster.faults.Chance;
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Chance;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkState;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.muster.faults.proxy;
 
 import dev.muster.faults.Bandwidth;
-import dev.muster.faults.Chance;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Chance;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 
 /**
  * Decides when each chunk of bytes in one direction may be forwarded, and whether it is corrupted. It has no access to

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkState;
 import dev.muster.faults.machine.SystemProgram;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -3,9 +3,9 @@ package dev.muster.faults.nftables;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.Bandwidth;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
-import dev.muster.faults.LinkState.Passage;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
+import dev.muster.faults.link.LinkState.Passage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

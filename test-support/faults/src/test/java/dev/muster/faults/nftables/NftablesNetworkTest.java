@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.muster.faults.Attachment;
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
 import dev.muster.faults.NetworkMode;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import dev.muster.faults.proxy.ProxyNetwork;
 import java.io.BufferedReader;
 import java.io.IOException;

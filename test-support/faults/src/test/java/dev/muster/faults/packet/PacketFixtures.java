@@ -1,8 +1,8 @@
 package dev.muster.faults.packet;
 
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.Bandwidth;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
 import dev.muster.faults.Reordering;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import dev.muster.faults.packet.PacketFixtures.Arrival;
 import java.util.Arrays;
 import java.util.HashSet;

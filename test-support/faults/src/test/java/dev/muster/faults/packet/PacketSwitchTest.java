@@ -12,10 +12,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.faults.Bandwidth;
 import dev.muster.faults.Delay;
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
 import dev.muster.faults.Reordering;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;

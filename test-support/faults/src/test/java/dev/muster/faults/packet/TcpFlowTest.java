@@ -8,8 +8,8 @@ import static dev.muster.faults.packet.PacketFixtures.SYN;
 import static dev.muster.faults.packet.PacketFixtures.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.LinkState;
 import dev.muster.faults.proxy.TwoNodes.Connection;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

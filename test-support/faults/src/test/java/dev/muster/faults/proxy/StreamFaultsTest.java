@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.faults.Bandwidth;
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import dev.muster.faults.proxy.StreamFaults.ChunkDecision;
 import java.util.Arrays;
 import org.junit.jupiter.api.Tag;

@@ -1,9 +1,9 @@
 package dev.muster.faults.proxy;
 
 import dev.muster.faults.Attachment;
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkFaults;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkFaults;
+import dev.muster.faults.link.LinkState;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -3,7 +3,7 @@ package dev.muster.simulation.downing;
 import dev.muster.faults.Delay;
 import dev.muster.faults.Effect;
 import dev.muster.faults.Fault;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Phase;

@@ -1,9 +1,9 @@
 package dev.muster.simulation.downing;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.Phase;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.simulation.downing.DowningWorld.DowningViolationException;
 import java.time.Duration;
 import java.util.Arrays;

@@ -1,6 +1,5 @@
 package dev.muster.simulation.downing;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.DowningSettings;
@@ -11,6 +10,7 @@ import dev.muster.membership.formation.FormationCodec.Packet;
 import dev.muster.membership.formation.FormationContext;
 import dev.muster.membership.formation.FormationOutput;
 import dev.muster.membership.formation.FormationProtocol;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.VoterEvidence;
 import dev.muster.membership.rules.PlantedFaults;

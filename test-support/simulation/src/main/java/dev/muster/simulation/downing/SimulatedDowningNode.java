@@ -1,10 +1,10 @@
 package dev.muster.simulation.downing;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseCodec;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.resolver.DowningOutput;
 import dev.muster.membership.resolver.DowningStateMachine;
 import dev.muster.membership.rules.PlantedFaults;

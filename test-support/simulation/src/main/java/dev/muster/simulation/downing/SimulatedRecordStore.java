@@ -1,6 +1,6 @@
 package dev.muster.simulation.downing;
 
-import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.record.ClusterRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -2,14 +2,14 @@ package dev.muster.simulation.downing;
 
 import dev.muster.faults.Delay;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.LinkFaults;
 import dev.muster.faults.PauseMode;
 import dev.muster.faults.Slowness;
-import dev.muster.membership.ClusterRecord;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationSettings;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.rules.DowningRule;
 import dev.muster.membership.rules.FormationRule;
 import dev.muster.simulation.NetworkCut;

@@ -2,7 +2,7 @@ package dev.muster.simulation.formation;
 
 import dev.muster.faults.Delay;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.membership.formation.FormationSettings;

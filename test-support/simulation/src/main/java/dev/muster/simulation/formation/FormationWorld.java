@@ -1,7 +1,7 @@
 package dev.muster.simulation.formation;
 
 import dev.muster.faults.Fault;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.rules.FormationRule;

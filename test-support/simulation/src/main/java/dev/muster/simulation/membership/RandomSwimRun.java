@@ -3,7 +3,7 @@ package dev.muster.simulation.membership;
 import dev.muster.faults.Effect;
 import dev.muster.faults.Fault;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.Shrinking;
+import dev.muster.faults.plan.Shrinking;
 import dev.muster.membership.swim.Status;
 import dev.muster.membership.swim.SwimRule;
 import dev.muster.membership.swim.SwimSettings;

@@ -2,7 +2,7 @@ package dev.muster.simulation.membership;
 
 import com.sun.management.OperatingSystemMXBean;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.Shrinking;
+import dev.muster.faults.plan.Shrinking;
 import dev.muster.simulation.CoverageCounters;
 import dev.muster.simulation.FaultPlanExecutor;
 import dev.muster.simulation.downing.DowningSimulation;

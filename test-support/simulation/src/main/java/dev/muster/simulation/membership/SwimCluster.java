@@ -1,7 +1,7 @@
 package dev.muster.simulation.membership;
 
 import dev.muster.faults.Delay;
-import dev.muster.faults.LinkFaults;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.swim.MemberState;

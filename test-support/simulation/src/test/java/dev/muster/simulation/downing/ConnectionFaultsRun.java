@@ -4,8 +4,8 @@ import static dev.muster.simulation.downing.DowningWorld.MILLISECOND;
 
 import dev.muster.faults.Delay;
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.LinkFaults;
 import dev.muster.faults.PauseMode;
+import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.formation.ContactSource;
 import dev.muster.simulation.CoverageCounters;

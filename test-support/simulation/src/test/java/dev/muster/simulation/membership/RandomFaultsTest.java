@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.muster.faults.FaultPlan;
-import dev.muster.faults.Shrinking;
+import dev.muster.faults.plan.Shrinking;
 import dev.muster.simulation.CoverageCounters;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;

@@ -2,8 +2,8 @@ package dev.muster.benchmarks.failover;
 
 import dev.muster.benchmarks.load.NodeEndpoint;
 import dev.muster.faults.Attachment;
-import dev.muster.faults.Direction;
-import dev.muster.faults.LinkState;
+import dev.muster.faults.link.Direction;
+import dev.muster.faults.link.LinkState;
 import dev.muster.faults.nftables.NftablesNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;

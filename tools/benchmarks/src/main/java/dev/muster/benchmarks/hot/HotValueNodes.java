@@ -4,7 +4,7 @@ import dev.muster.benchmarks.load.TargetEntity;
 import dev.muster.benchmarks.process.ChildCommandServer;
 import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.crdt.Level;
-import dev.muster.persistence.JournalMetrics;
+import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;

@@ -3,7 +3,7 @@ package dev.muster.benchmarks.limits;
 import dev.muster.benchmarks.process.ChildCommandServer;
 import dev.muster.benchmarks.process.HostMachine;
 import dev.muster.benchmarks.process.NamedValues;
-import dev.muster.persistence.JournalMetrics;
+import dev.muster.persistence.health.JournalMetrics;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.RateLimit;

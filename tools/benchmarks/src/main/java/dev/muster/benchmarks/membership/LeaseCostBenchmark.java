@@ -3,7 +3,7 @@ package dev.muster.benchmarks.membership;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchOptions.Defaults;
 import dev.muster.benchmarks.measure.ResultSheet;
-import dev.muster.membership.ClusterRecord;
+import dev.muster.membership.record.ClusterRecord;
 import java.util.List;
 import java.util.Locale;
 

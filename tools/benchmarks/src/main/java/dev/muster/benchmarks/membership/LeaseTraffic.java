@@ -1,6 +1,5 @@
 package dev.muster.benchmarks.membership;
 
-import dev.muster.membership.ClusterRecord;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Accusation;
 import dev.muster.membership.downing.Census;
@@ -13,6 +12,7 @@ import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseCodec;
 import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.resolver.DowningOutput;
 import dev.muster.membership.resolver.DowningStateMachine;
 import dev.muster.membership.rules.PlantedFaults;

@@ -1,0 +1,3 @@
+abstract class Context {
+    Node node;
+}
