@@ -1,5 +1,7 @@
 package dev.muster.sharding.foundation.request;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -7,6 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The caller's key for a request that must be executed at most once, however often it is sent.
+ *
+ * <p>A <em>marked</em> key has the form {@code muster-once:MILLIS:RANDOM}. Muster's own clients make such keys, with the
+ * time of the first attempt in the text. Every retry thus has that time, so an entity may forget the key early and still
+ * refuse a late retry. It keeps any other key for the whole retention.
  *
  * @param text the key, of 1 to 200 characters
  * @param firstTriedMillis the time of the first attempt, by the caller's clock
@@ -17,6 +23,8 @@ public record IdempotencyKey(
     public static final int MAX_LENGTH = 200;
 
     private static final String REJOIN_PREFIX = "$rejoin/";
+    private static final String MARK = "muster-once:";
+    private static final Pattern MARKED = Pattern.compile(MARK + "([0-9]{1,18}):.+");
 
     public IdempotencyKey {
         if (text.isEmpty() || text.length() > MAX_LENGTH) {
@@ -37,6 +45,16 @@ public record IdempotencyKey(
      */
     static IdempotencyKey forRejoin(long uniqueNumber) {
         return new IdempotencyKey(REJOIN_PREFIX + Long.toHexString(uniqueNumber), 0);
+    }
+
+    public boolean isMarked() {
+        return text.startsWith(MARK) && MARKED.matcher(text).matches();
+    }
+
+    /** Returns the time of the first attempt. The text of a marked key takes precedence over what its caller has stated. */
+    public long effectiveFirstTriedMillis() {
+        Matcher marked = text.startsWith(MARK) ? MARKED.matcher(text) : null;
+        return marked != null && marked.matches() ? Long.parseLong(marked.group(1)) : firstTriedMillis;
     }
 
     public boolean isForRejoin() {
