@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * A proxy for version 4 of Cassandra's native protocol. It forwards only so many of the statements that contain a text,
  * and answers the others with an error.
  */
-final class CassandraStatementLimiter implements AutoCloseable {
+public final class CassandraStatementLimiter implements AutoCloseable {
     private static final int HEADER_BYTES = 9;
     private static final int STREAM_OFFSET = 2;
     private static final int LENGTH_OFFSET = 5;
@@ -34,7 +34,7 @@ final class CassandraStatementLimiter implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final Map<String, AtomicInteger> remaining = new ConcurrentHashMap<>();
 
-    CassandraStatementLimiter(InetSocketAddress target) throws IOException {
+    public CassandraStatementLimiter(InetSocketAddress target) throws IOException {
         runUntilClosed(() -> {
             Socket client = listener.accept();
             Socket server = new Socket(target.getAddress(), target.getPort());
@@ -45,15 +45,15 @@ final class CassandraStatementLimiter implements AutoCloseable {
         });
     }
 
-    String address() {
+    public String address() {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    void limit(String text, int allowed) {
+    public void limit(String text, int allowed) {
         remaining.put(text, new AtomicInteger(allowed));
     }
 
-    void removeLimits() {
+    public void removeLimits() {
         remaining.clear();
     }
 

@@ -10,9 +10,7 @@ import dev.muster.crdt.SetHandle;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.runtime.Node;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.HexFormat;
 
 /** Durable keys that expire by their prefix or by a time of their own, and one that is exempt. Added by d7d4f6ee. */
 final class ExpiryContent implements StoreContent {
@@ -67,11 +65,7 @@ final class ExpiryContent implements StoreContent {
     /** Looks for the stamp's name, followed by its type, in the log of durable keys. */
     private boolean isStampStored(String name) {
         Key stamp = HiddenKeys.expiryStamp(name);
-        String hex = HexFormat.of().formatHex(stamp.name().getBytes(StandardCharsets.UTF_8))
-                + HexFormat.of().toHexDigits((byte) stamp.type().number());
-        return database.count(
-                        "SELECT count(*) FROM event WHERE instr(payload, x'" + hex + "')",
-                        "SELECT count(*) FROM muster.event WHERE position(decode('" + hex + "', 'hex') IN body) > 0")
-                > 0;
+        String stored = stamp.name() + (char) stamp.type().number();
+        return database.events().stream().anyMatch(event -> event.payload().contains(stored));
     }
 }

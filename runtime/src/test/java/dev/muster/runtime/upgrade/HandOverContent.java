@@ -16,23 +16,8 @@ import org.apache.pekko.actor.CoordinatedShutdown;
  * of durable keys refuses them.
  */
 final class HandOverContent implements StoreContent {
-    private static final String LOG = "'muster:durable-keys:" + StoreWriter.CLUSTER_NAME + "'";
-    private static final String HAND_OVERS = "'muster:hand-overs:" + StoreWriter.CLUSTER_NAME + "'";
-
-    private static final String SQLITE_REFUSAL = """
-            CREATE TRIGGER refuse BEFORE INSERT ON event
-            WHEN NEW.entity = (SELECT entity FROM entity WHERE persistence_id = %s)
-            BEGIN SELECT RAISE(ABORT, 'refused'); END""".formatted(LOG);
-    private static final String POSTGRESQL_REFUSAL = """
-            CREATE FUNCTION public.refuse() RETURNS trigger LANGUAGE plpgsql AS $$
-            BEGIN
-                IF NEW.key = (SELECT key FROM muster.entity WHERE id = %s) THEN
-                    RAISE 'refused';
-                END IF;
-                RETURN NEW;
-            END $$;
-            CREATE TRIGGER refuse BEFORE INSERT ON muster.event
-            FOR EACH ROW EXECUTE FUNCTION public.refuse()""".formatted(LOG);
+    private static final String LOG = "muster:durable-keys:" + StoreWriter.CLUSTER_NAME;
+    private static final String HAND_OVERS = "muster:hand-overs:" + StoreWriter.CLUSTER_NAME;
 
     private final StoreDatabase database;
 
@@ -54,7 +39,7 @@ final class HandOverContent implements StoreContent {
 
         CoordinatedShutdown.get(node.system())
                 .addTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion(), "last-writes", () -> {
-                    database.execute(SQLITE_REFUSAL, POSTGRESQL_REFUSAL);
+                    database.refuseEvents(LOG);
                     sales(node).add(2);
                     guests(node).remove("left");
                     guests(node).add("arrived");
@@ -64,7 +49,7 @@ final class HandOverContent implements StoreContent {
 
     @Override
     public void cleanUp() {
-        database.execute("DROP TRIGGER refuse", "DROP FUNCTION public.refuse CASCADE");
+        database.allowEvents();
         assertThat(countChunks()).as("the chunks of the hand-over").isPositive();
     }
 
@@ -78,8 +63,8 @@ final class HandOverContent implements StoreContent {
 
     /** Returns how many chunks of hand-overs are in the store. */
     long countChunks() {
-        return database.count(
-                "SELECT count(payload) FROM event JOIN entity USING (entity) WHERE persistence_id = " + HAND_OVERS,
-                "SELECT count(*) FROM muster.event JOIN muster.entity USING (key) WHERE id = " + HAND_OVERS);
+        return database.events().stream()
+                .filter(event -> event.persistenceId().equals(HAND_OVERS))
+                .count();
     }
 }

@@ -4,31 +4,50 @@ import static dev.muster.runtime.upgrade.ExistingClassContent.customer;
 import static dev.muster.runtime.upgrade.StoreContent.PATIENCE;
 import static dev.muster.runtime.upgrade.StoreContent.ask;
 import static dev.muster.runtime.upgrade.WorkContent.awaitLines;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.persistence.EventOffset;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.upgrade.BeanNoteContent.Gate;
+import dev.muster.runtime.upgrade.BeanNoteContent.Ticket;
+import dev.muster.runtime.upgrade.BeanNoteContent.Wallet;
 import dev.muster.runtime.upgrade.ContextContent.Desk;
 import dev.muster.runtime.upgrade.EntityContent.Ledger;
 import dev.muster.runtime.upgrade.EntityContent.Profile;
+import dev.muster.runtime.upgrade.ErasureContent.Score;
+import dev.muster.runtime.upgrade.ErasureContent.Tally;
 import dev.muster.runtime.upgrade.ExistingClassContent.Account;
 import dev.muster.runtime.upgrade.ExistingClassContent.Club;
 import dev.muster.runtime.upgrade.ExistingClassContent.Customer;
 import dev.muster.runtime.upgrade.ExistingClassContent.Sensor;
 import dev.muster.runtime.upgrade.GraphContent.Payroll;
+import dev.muster.runtime.upgrade.HeldShareContent.Mailbox;
+import dev.muster.runtime.upgrade.PlanContent.Trip;
+import dev.muster.runtime.upgrade.PlanContent.TripWithRequiredPlan;
+import dev.muster.runtime.upgrade.StoreDatabase.Entry;
 import dev.muster.runtime.upgrade.ViewContent.Diary;
 import dev.muster.runtime.upgrade.ViewContent.Mailing;
 import dev.muster.runtime.upgrade.WorkContent.Booking;
 import dev.muster.runtime.upgrade.WorkContent.Notebook;
+import dev.muster.sharding.EntityType;
+import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.WorkflowStatus;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -53,107 +72,135 @@ class ReleasedStoresTest {
     @Nested
     class SqliteOf9d59e53 extends WithEntities {
         @Override
-        void useStore(Node.Builder builder, Path directory) throws IOException {
-            builder.data(unzip("9d59e53-sqlite.zip", directory));
+        StoreDatabase open(Path directory) throws IOException {
+            return sqlite("9d59e53", directory);
         }
     }
 
     @Nested
     class SqliteOfFa4e619f extends WithWork {
         @Override
-        void useStore(Node.Builder builder, Path directory) throws IOException {
-            builder.data(unzip("fa4e619f-sqlite.zip", directory));
+        StoreDatabase open(Path directory) throws IOException {
+            return sqlite("fa4e619f", directory);
         }
     }
 
     @Nested
     class SqliteOf1e402c5a extends WithGraphs {
         @Override
-        void useStore(Node.Builder builder, Path directory) throws IOException {
-            builder.data(unzip("1e402c5a-sqlite.zip", directory));
+        StoreDatabase open(Path directory) throws IOException {
+            return sqlite("1e402c5a", directory);
         }
     }
 
     @Nested
     class PostgresqlOf1e402c5a extends WithGraphs {
         @Override
-        void useStore(Node.Builder builder, Path directory) throws IOException {
-            builder.postgresql(restore("1e402c5a-postgresql.dump", directory));
+        StoreDatabase open(Path directory) throws IOException {
+            return postgresql("1e402c5a", directory);
         }
     }
 
     @Nested
     class SqliteOfB0dbc0ff extends WithViews {
         @Override
-        String openStore(Node.Builder builder, Path directory) throws IOException {
-            builder.data(unzip("b0dbc0ff-sqlite.zip", directory));
-            return StoreWriter.sqliteUrl(directory);
+        StoreDatabase open(Path directory) throws IOException {
+            return sqlite("b0dbc0ff", directory);
         }
     }
 
     @Nested
     class PostgresqlOfB0dbc0ff extends WithViews {
         @Override
-        String openStore(Node.Builder builder, Path directory) throws IOException {
-            String url = restore("b0dbc0ff-postgresql.dump", directory);
-            builder.postgresql(url);
-            return url;
+        StoreDatabase open(Path directory) throws IOException {
+            return postgresql("b0dbc0ff", directory);
         }
     }
 
     @Nested
     class SqliteOfD7d4f6ee extends WithSchedules {
         @Override
-        String openStore(Node.Builder builder, Path directory) throws IOException {
-            builder.data(unzip("d7d4f6ee-sqlite.zip", directory));
-            return StoreWriter.sqliteUrl(directory);
+        StoreDatabase open(Path directory) throws IOException {
+            return sqlite("d7d4f6ee", directory);
         }
     }
 
     @Nested
     class PostgresqlOfD7d4f6ee extends WithSchedules {
         @Override
-        String openStore(Node.Builder builder, Path directory) throws IOException {
-            String url = restore("d7d4f6ee-postgresql.dump", directory);
-            builder.postgresql(url);
-            return url;
+        StoreDatabase open(Path directory) throws IOException {
+            return postgresql("d7d4f6ee", directory);
         }
     }
 
     @Nested
     class SqliteOf846288a6 extends WithContexts {
         @Override
-        String openStore(Node.Builder builder, Path directory) throws IOException {
-            builder.data(unzip("846288a6-sqlite.zip", directory));
-            return StoreWriter.sqliteUrl(directory);
+        StoreDatabase open(Path directory) throws IOException {
+            return sqlite("846288a6", directory);
         }
     }
 
     @Nested
     class PostgresqlOf846288a6 extends WithContexts {
         @Override
-        String openStore(Node.Builder builder, Path directory) throws IOException {
-            String url = restore("846288a6-postgresql.dump", directory);
-            builder.postgresql(url);
-            return url;
+        StoreDatabase open(Path directory) throws IOException {
+            return postgresql("846288a6", directory);
         }
+    }
+
+    @Nested
+    class SqliteOf439c92586 extends WithNotes implements WithErasures {
+        @Override
+        StoreDatabase open(Path directory) throws IOException {
+            return sqlite("439c92586", directory);
+        }
+    }
+
+    @Nested
+    class PostgresqlOf439c92586 extends WithNotes implements WithErasures {
+        @Override
+        StoreDatabase open(Path directory) throws IOException {
+            return postgresql("439c92586", directory);
+        }
+    }
+
+    @Test
+    void the_protocol_file_of_439c92586_admits_the_same_plan_only(@TempDir Path directory) throws IOException {
+        Path file = copy("439c92586-protocol.txt", directory);
+        ProtocolTable changed =
+                ProtocolTable.of(List.of(EntityType.of(TripWithRequiredPlan.class, TripWithRequiredPlan::new)));
+
+        assertThat(Files.readAllLines(file)).contains(PlanContent.MARK);
+        PlanContent.protocol().requireRollout(file);
+        assertThatThrownBy(() -> changed.requireRollout(file)).hasMessageContaining(PlanContent.REFUSAL);
     }
 
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
     abstract static class WithEntities {
         final EntityContent entities = new EntityContent();
+        StoreDatabase database;
         Node node;
 
-        abstract void useStore(Node.Builder builder, Path directory) throws IOException;
+        /** Returns a copy of the released store. */
+        abstract StoreDatabase open(Path directory) throws IOException, InterruptedException;
 
+        /** Runs before the node starts, so it can also inspect the store as the release has left it. */
         void register(Node.Builder builder) {
             entities.register(builder);
+            if (this instanceof WithErasures) {
+                new ErasureContent().register(builder);
+            }
+        }
+
+        public Node node() {
+            return node;
         }
 
         @BeforeAll
-        void start(@TempDir Path directory) throws IOException {
-            Node.Builder builder = Node.named(StoreWriter.CLUSTER_NAME);
-            useStore(builder, directory);
+        void start(@TempDir Path directory) throws IOException, InterruptedException {
+            database = open(directory);
+            Node.Builder builder = StoreWriter.builderOn(database);
             register(builder);
             node = builder.start();
         }
@@ -162,6 +209,9 @@ class ReleasedStoresTest {
         void stop() {
             if (node != null) {
                 node.close();
+            }
+            if (database != null) {
+                database.close();
             }
         }
 
@@ -197,6 +247,23 @@ class ReleasedStoresTest {
         void remembered_entities_start_without_a_request() {
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(entities.activeBeacons).hasSameElementsAs(EntityContent.BEACONS));
+        }
+    }
+
+    /** For the stores that have an {@link ErasureContent}. */
+    interface WithErasures {
+        Node node();
+
+        @Test
+        default void an_erased_entity_starts_from_its_initial_state() {
+            assertThat(ask(node(), Tally.class, "gone", new Tally.Count())).isEqualTo(1);
+            assertThat(ask(node(), Score.class, "gone", new Score.Count())).isEqualTo(1);
+        }
+
+        @Test
+        default void a_revived_entity_has_only_what_was_written_after_its_erasure() {
+            assertThat(ask(node(), Tally.class, "revived", new Tally.Count())).isEqualTo(3);
+            assertThat(ask(node(), Score.class, "revived", new Score.Count())).isEqualTo(3);
         }
     }
 
@@ -296,16 +363,12 @@ class ReleasedStoresTest {
     }
 
     abstract static class WithViews extends WithGraphs {
-        StoreDatabase database;
         private ViewContent views;
         private long secretsAtStart;
 
-        /** Returns the store's JDBC URL. */
-        abstract String openStore(Node.Builder builder, Path directory) throws IOException;
-
         @Override
-        void useStore(Node.Builder builder, Path directory) throws IOException {
-            database = new StoreDatabase(openStore(builder, directory));
+        void register(Node.Builder builder) {
+            super.register(builder);
             views = new ViewContent(true, database);
             secretsAtStart = views.countSecrets();
             views.register(builder);
@@ -488,17 +551,146 @@ class ReleasedStoresTest {
         }
     }
 
-    /** Returns the URL of the restored database. */
-    private static String restore(String resource, Path directory) throws IOException {
-        PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
-        Path dump = directory.resolve("store.dump");
-        try (InputStream stream = ReleasedStoresTest.class.getResourceAsStream(resource)) {
-            Files.copy(stream, dump);
+    abstract static class WithNotes extends WithContexts {
+        private HeldShareContent shares;
+        private List<Entry> eventsAtStart;
+        private List<Entry> statesAtStart;
+        private Throwable refusalOfChangedPlan;
+
+        @Override
+        void register(Node.Builder builder) {
+            super.register(builder);
+            new BeanNoteContent().register(builder);
+            new PrincipalContent().register(builder);
+            new PlanContent().register(builder);
+            shares = new HeldShareContent(true, database);
+            shares.register(builder);
+            eventsAtStart = database.events();
+            statesAtStart = database.states();
+            // This comes first, because the current version could add the mark to the contract.
+            refusalOfChangedPlan = catchThrowable(() -> StoreWriter.builderOn(database)
+                    .entity(TripWithRequiredPlan.class, TripWithRequiredPlan::new)
+                    .start()
+                    .close());
         }
-        return PostgresqlServer.shared().restore(dump, StoreWriter.CLUSTER_NAME);
+
+        /** In CBOR, F6 is null, and D9 4D 55 is the tag of a value that replaces a default. */
+        @ParameterizedTest
+        @CsvSource({
+            "header, @=, f6",
+            "note on an initial value, @language=, f6",
+            "internal field in a note, @printedBy=ZndyaXRlcg, f6",
+            "internal field that is left to the setters, @hash=, f6",
+            "internal field as a component, punches, 03",
+            "null that replaces a default, seat, d94d55f6"
+        })
+        void a_stored_bean_has_each_form_of_field(String form, String key, String hexValue) {
+            String field = key + new String(HexFormat.of().parseHex(hexValue), ISO_8859_1);
+
+            assertThat(storedTickets()).as(form).hasSize(4).allMatch(ticket -> ticket.contains(field));
+        }
+
+        @Test
+        void a_stored_bean_has_its_dates_as_instants() {
+            List<String> instants = List.of(
+                    BeanNoteContent.ISSUED.toString(),
+                    BeanNoteContent.ISSUED.plusMillis(1).toString(),
+                    BeanNoteContent.ISSUED.plusMillis(2).toString(),
+                    BeanNoteContent.SCANNED.toString());
+
+            assertThat(storedTickets())
+                    .hasSize(4)
+                    .allSatisfy(ticket -> assertThat(ticket).contains(instants));
+        }
+
+        @Test
+        void a_bean_with_notes_is_read_from_a_durable_state() {
+            assertThat(ask(node, Wallet.class, "main", new Wallet.Read()).fields())
+                    .isEqualTo(BeanNoteContent.storedFieldsOf("Zoë"));
+        }
+
+        @Test
+        void beans_with_notes_are_recovered_from_a_snapshot_and_a_later_event() {
+            assertThat(ask(node, Gate.class, "main", new Gate.Read()))
+                    .map(Ticket::fields)
+                    .isEqualTo(BeanNoteContent.HOLDERS.stream()
+                            .map(BeanNoteContent::storedFieldsOf)
+                            .toList());
+        }
+
+        /** The other caller comes first, so only the stored fingerprint can name the owner. */
+        @Test
+        void a_key_stays_bound_to_its_principal() throws IOException, InterruptedException {
+            HttpResponse<String> ofOther = PrincipalContent.addAs(node, "ann");
+            HttpResponse<String> ofOwner = PrincipalContent.addAs(node, PrincipalContent.OWNER);
+
+            assertThat(ofOther.statusCode()).isEqualTo(422);
+            assertThat(ofOther.body()).contains("key-reused");
+            assertThat(ofOwner.body()).isEqualTo("5");
+        }
+
+        @Test
+        void a_held_share_delays_an_erasure_until_it_has_read_the_events() {
+            assertThat(HeldShareContent.countHeldShares(statesAtStart)).isPositive();
+
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(
+                                    node.entity(Mailbox.class, "main").ask(new Mailbox.Erase(), Duration.ofSeconds(3)))
+                            .failsWithin(PATIENCE)
+                            .withThrowableThat()
+                            .withMessageContaining(HeldShareContent.CONSUMER));
+            node.consumer(HeldShareContent.CONSUMER)
+                    .resume()
+                    .toCompletableFuture()
+                    .join();
+            ask(node, Mailbox.class, "main", new Mailbox.Erase());
+
+            assertThat(shares.archived).containsExactly("unread");
+        }
+
+        @Test
+        void the_contract_refuses_a_plan_that_ceases_to_be_optional() {
+            assertThat(statesAtStart).anyMatch(state -> state.payload().contains(PlanContent.MARK));
+
+            assertThat(refusalOfChangedPlan).isInstanceOf(StartFailure.class).hasMessageContaining(PlanContent.REFUSAL);
+        }
+
+        @Test
+        void a_workflow_continues_with_its_optional_plan() {
+            ask(node, Trip.class, "main", new Trip.Depart());
+
+            assertThat(ask(node, Trip.class, "main", Trip.awaitResult()).plan()).hasValue("Oslo");
+        }
+
+        /** Returns the wallet's state and the gate's events. */
+        private List<String> storedTickets() {
+            return Stream.concat(statesAtStart.stream(), eventsAtStart.stream())
+                    .filter(entry -> entry.persistenceId().matches("(Wallet|Gate)\\|main"))
+                    .map(Entry::payload)
+                    .toList();
+        }
     }
 
-    private static Path unzip(String resource, Path directory) throws IOException {
+    private static StoreDatabase postgresql(String commit, Path directory) throws IOException {
+        return SqlDatabase.postgresql(restore(commit + "-postgresql.dump", directory));
+    }
+
+    /** Returns the URL of the restored database. */
+    static String restore(String resource, Path directory) throws IOException {
+        PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
+        return PostgresqlServer.shared().restore(copy(resource, directory), StoreWriter.CLUSTER_NAME);
+    }
+
+    private static Path copy(String resource, Path directory) throws IOException {
+        Path file = directory.resolve(resource);
+        try (InputStream stream = ReleasedStoresTest.class.getResourceAsStream(resource)) {
+            Files.copy(stream, file);
+        }
+        return file;
+    }
+
+    private static StoreDatabase sqlite(String commit, Path directory) throws IOException {
+        String resource = commit + "-sqlite.zip";
         try (ZipInputStream zip = new ZipInputStream(ReleasedStoresTest.class.getResourceAsStream(resource))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 if (!entry.isDirectory()) {
@@ -508,6 +700,6 @@ class ReleasedStoresTest {
                 }
             }
         }
-        return directory;
+        return SqlDatabase.sqlite(directory);
     }
 }

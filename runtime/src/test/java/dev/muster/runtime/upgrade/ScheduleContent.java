@@ -46,9 +46,7 @@ final class ScheduleContent implements StoreContent {
     }
 
     private boolean isProgressStored() {
-        return database.count(
-                        "SELECT count(*) FROM state WHERE persistence_id LIKE '%chime' AND revision > 0",
-                        "SELECT count(*) FROM muster.state WHERE id LIKE '%chime' AND revision > 0")
-                > 0;
+        return database.states().stream()
+                .anyMatch(state -> state.persistenceId().endsWith("chime"));
     }
 }

@@ -9,6 +9,9 @@ import java.time.Duration;
 interface StoreContent {
     Duration PATIENCE = Duration.ofMinutes(1);
 
+    /** Runs in the writer before its node starts. */
+    default void prepare() {}
+
     void register(Node.Builder builder);
 
     /** Returns when the data is stored. */

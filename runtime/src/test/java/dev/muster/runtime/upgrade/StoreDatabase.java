@@ -1,33 +1,47 @@
 package dev.muster.runtime.upgrade;
 
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Statement;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
-/** Runs SQL on a store directly. Each method takes a statement for either kind of database. */
-record StoreDatabase(String jdbcUrl) {
-    void execute(String onSqlite, String onPostgresql) {
-        try (Connection connection = DriverManager.getConnection(jdbcUrl);
-                Statement statement = connection.createStatement()) {
-            statement.execute(isSqlite() ? onSqlite : onPostgresql);
-        } catch (SQLException failure) {
-            throw new IllegalStateException(failure);
+import dev.muster.runtime.Node;
+import java.util.List;
+
+/** Reads a store without Muster, and makes it refuse writes so that a writer leaves unfinished work. */
+interface StoreDatabase extends AutoCloseable {
+    /**
+     * A stored event or durable state.
+     *
+     * @param payload has one character for each byte, so that it can be searched
+     */
+    record Entry(String persistenceId, String payload) {
+        static Entry of(byte[] persistenceId, byte[] payload) {
+            return new Entry(new String(persistenceId, UTF_8), new String(payload, ISO_8859_1));
         }
     }
 
-    long count(String onSqlite, String onPostgresql) {
-        try (Connection connection = DriverManager.getConnection(jdbcUrl);
-                Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(isSqlite() ? onSqlite : onPostgresql)) {
-            return row.next() ? row.getLong(1) : 0;
-        } catch (SQLException failure) {
-            throw new IllegalStateException(failure);
-        }
-    }
+    /** Makes a node use this store. */
+    void configure(Node.Builder builder);
 
-    private boolean isSqlite() {
-        return jdbcUrl.startsWith("jdbc:sqlite:");
-    }
+    /** Adds what a node with views needs besides the store. */
+    default void configureViews(Node.Builder builder) {}
+
+    List<Entry> events();
+
+    List<Entry> states();
+
+    /** Refuses new events of a persistence id until {@link #allowEvents} is called. */
+    void refuseEvents(String persistenceId);
+
+    void allowEvents();
+
+    /** Returns how many events to write at once, so that three writes exceed what an erasure removes in one step. */
+    int eventsPerLargeWrite();
+
+    /** Lets the erasure of an entity take its first step only, until {@link #allowErasures} is called. */
+    void interruptErasure(String entityId);
+
+    void allowErasures();
+
+    @Override
+    default void close() {}
 }

@@ -1,78 +1,98 @@
 package dev.muster.runtime.upgrade;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes a store with whichever Muster is on the class path. The arguments are the commit of that Muster, {@code sqlite}
- * or {@code postgresql}, and the data directory or the dump file to create.
+ * Writes a store with whichever Muster is on the class path. The arguments are the commit of that Muster, the kind of
+ * store, and what to create:
+ *
+ * <pre>
+ * COMMIT sqlite DATA_DIRECTORY
+ * COMMIT postgresql DUMP
+ * COMMIT cassandra SCRIPT DUMP_OF_VIEWS
+ * COMMIT protocol FILE
+ * </pre>
  */
 final class StoreWriter {
     static final String CLUSTER_NAME = "released";
 
-    private StoreWriter() {}
+    private static final List<String> RELEASES =
+            List.of("9d59e53", "fa4e619f", "1e402c5a", "b0dbc0ff", "d7d4f6ee", "846288a6", "439c92586");
+
+    private final String commit;
+
+    private StoreWriter(String commit) {
+        if (!RELEASES.contains(commit)) {
+            throw new IllegalArgumentException("commit must be one of " + RELEASES + ", was " + commit);
+        }
+        this.commit = commit;
+    }
 
     public static void main(String[] arguments) throws Exception {
+        StoreWriter writer = new StoreWriter(arguments[0]);
         Path target = Path.of(arguments[2]);
-        if (arguments[1].equals("sqlite")) {
-            write(Node.named(CLUSTER_NAME).data(target), contentsOf(arguments[0], sqliteUrl(target)));
-        } else {
-            try (PostgresqlServer server = PostgresqlServer.start()) {
-                server.execute("CREATE DATABASE " + CLUSTER_NAME);
-                String url = server.url(CLUSTER_NAME);
-                write(Node.named(CLUSTER_NAME).postgresql(url), contentsOf(arguments[0], url));
-                Files.copy(server.dump(CLUSTER_NAME), target, StandardCopyOption.REPLACE_EXISTING);
+        switch (arguments[1]) {
+            case "sqlite" -> writer.write(SqlDatabase.sqlite(target));
+            case "postgresql" -> writer.writePostgresql(target);
+            case "cassandra" -> writer.writeCassandra(target, Path.of(arguments[3]));
+            case "protocol" -> PlanContent.writeProtocol(target);
+            default -> throw new IllegalArgumentException("unknown kind of store: " + arguments[1]);
+        }
+    }
+
+    private void writePostgresql(Path dump) throws Exception {
+        try (PostgresqlServer server = PostgresqlServer.start()) {
+            server.execute("CREATE DATABASE " + CLUSTER_NAME);
+            write(SqlDatabase.postgresql(server.url(CLUSTER_NAME)));
+            Files.copy(server.dump(CLUSTER_NAME), dump, StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+
+    private void writeCassandra(Path script, Path dumpOfViews) throws Exception {
+        System.setProperty(CassandraDatabase.KEYSPACE_SETTING, CLUSTER_NAME);
+        System.setProperty("datastax-java-driver.advanced.protocol.version", "V4"); // The proxy reads no other.
+        List<String> schema = readCassandraSchema();
+        String address = SharedCassandraServer.findOrStart().address();
+        try (PostgresqlServer views = PostgresqlServer.start();
+                CassandraDatabase database = new CassandraDatabase(address, CLUSTER_NAME, schema)) {
+            views.execute("CREATE DATABASE " + CLUSTER_NAME);
+            database.useViewDatabase(views.url(CLUSTER_NAME));
+            write(database);
+            Files.writeString(script, database.dump(schema));
+            if (isAtLeast("b0dbc0ff")) {
+                Files.copy(views.dump(CLUSTER_NAME), dumpOfViews, StandardCopyOption.REPLACE_EXISTING);
             }
         }
     }
 
-    static String sqliteUrl(Path data) {
-        return "jdbc:sqlite:" + data.resolve("journal.db") + "?busy_timeout=60000";
+    /** Returns the release's own schema, with smaller partitions. */
+    private static List<String> readCassandraSchema() throws IOException {
+        try (InputStream resource = Node.class.getResourceAsStream("/dev/muster/persistence/cassandra/schema.cql")) {
+            return CassandraDump.statementsOf(new String(resource.readAllBytes(), UTF_8)
+                            .replace("${second}", Long.toString(Instant.now().getEpochSecond()))
+                    + "UPDATE ${keyspace}.store SET partition_events = " + CassandraDatabase.PARTITION_EVENTS
+                    + " WHERE name = 'muster' IF EXISTS");
+        }
     }
 
-    private static List<StoreContent> contentsOf(String commit, String jdbcUrl) {
-        StoreDatabase database = new StoreDatabase(jdbcUrl);
-        return switch (commit) {
-            case "9d59e53" -> List.of(new EntityContent());
-            case "fa4e619f" -> List.of(new EntityContent(), new WorkContent(false));
-            case "1e402c5a" -> List.of(new EntityContent(), new WorkContent(false), new GraphContent(false));
-            case "b0dbc0ff" ->
-                List.of(
-                        new EntityContent(),
-                        new WorkContent(false),
-                        new GraphContent(false),
-                        new ViewContent(false, database));
-            // The view's content comes last, because its calls keep leaving the queue until the node stops.
-            case "d7d4f6ee" ->
-                List.of(
-                        new EntityContent(),
-                        new WorkContent(false),
-                        new GraphContent(false),
-                        new ScheduleContent(database),
-                        new ExpiryContent(database),
-                        new HandOverContent(database),
-                        new ViewContent(false, database));
-            case "846288a6" ->
-                List.of(
-                        new EntityContent(),
-                        new WorkContent(false),
-                        new GraphContent(false),
-                        new ScheduleContent(database),
-                        new ExpiryContent(database),
-                        new HandOverContent(database),
-                        new ExistingClassContent(),
-                        new ContextContent(false),
-                        new PlacementContent(false),
-                        new ViewContent(false, database));
-            default -> throw new IllegalArgumentException("commit must be a released one, was " + commit);
-        };
-    }
-
-    private static void write(Node.Builder builder, List<StoreContent> contents) throws Exception {
+    private void write(StoreDatabase database) throws Exception {
+        List<StoreContent> contents = contentsOf(database);
+        for (StoreContent content : contents) {
+            content.prepare();
+        }
+        Node.Builder builder = builderOn(database);
         contents.forEach(content -> content.register(builder));
         try (Node node = builder.start()) {
             for (StoreContent content : contents) {
@@ -82,5 +102,50 @@ final class StoreWriter {
         for (StoreContent content : contents) {
             content.cleanUp();
         }
+    }
+
+    static Node.Builder builderOn(StoreDatabase database) {
+        Node.Builder builder = Node.named(CLUSTER_NAME);
+        database.configure(builder);
+        return builder;
+    }
+
+    private List<StoreContent> contentsOf(StoreDatabase database) {
+        List<StoreContent> contents = new ArrayList<>();
+        contents.add(new EntityContent());
+        if (isAtLeast("fa4e619f")) {
+            contents.add(new WorkContent(false));
+        }
+        if (isAtLeast(database instanceof CassandraDatabase ? "fa4e619f" : "439c92586")) {
+            contents.add(new ErasureContent());
+        }
+        if (isAtLeast("1e402c5a")) {
+            contents.add(new GraphContent(false));
+        }
+        if (isAtLeast("d7d4f6ee")) {
+            contents.add(new ScheduleContent(database));
+            contents.add(new ExpiryContent(database));
+            contents.add(new HandOverContent(database));
+        }
+        if (isAtLeast("846288a6")) {
+            contents.add(new ExistingClassContent());
+            contents.add(new ContextContent(false));
+            contents.add(new PlacementContent(false));
+        }
+        if (isAtLeast("439c92586")) {
+            contents.add(new BeanNoteContent());
+            contents.add(new PrincipalContent());
+            contents.add(new HeldShareContent(false, database));
+            contents.add(new PlanContent());
+        }
+        // The view's content comes last, because its calls keep leaving the queue until the node stops.
+        if (isAtLeast("b0dbc0ff")) {
+            contents.add(new ViewContent(false, database));
+        }
+        return contents;
+    }
+
+    private boolean isAtLeast(String release) {
+        return RELEASES.indexOf(commit) >= RELEASES.indexOf(release);
     }
 }

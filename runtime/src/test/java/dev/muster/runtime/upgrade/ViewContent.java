@@ -26,23 +26,6 @@ final class ViewContent implements StoreContent {
     static final List<String> MAILINGS =
             IntStream.range(0, 24).mapToObj(number -> "mailing-" + number).toList();
 
-    /** More than the transaction that begins an erasure removes. */
-    private static final int SECRETS = 1500;
-
-    private static final String SQLITE_INTERRUPTION = """
-            CREATE TRIGGER interrupt BEFORE UPDATE OF previous ON event
-            WHEN EXISTS (SELECT 1 FROM erasure WHERE NOT is_finished)
-            BEGIN SELECT RAISE(ABORT, 'interrupted'); END""";
-    private static final String POSTGRESQL_INTERRUPTION = """
-            CREATE FUNCTION public.interrupt() RETURNS trigger LANGUAGE plpgsql AS $$
-            BEGIN
-                IF NOT EXISTS (SELECT FROM muster.event WHERE key = OLD.key) THEN
-                    RAISE 'interrupted';
-                END IF;
-                RETURN NULL;
-            END $$;
-            CREATE TRIGGER interrupt AFTER DELETE ON muster.event FOR EACH ROW EXECUTE FUNCTION public.interrupt()""";
-
     final List<String> mailed = new CopyOnWriteArrayList<>();
     private final boolean isGateOpen;
     private final StoreDatabase database;
@@ -95,12 +78,14 @@ final class ViewContent implements StoreContent {
                                 mailed.add(plan.recipient());
                                 return WorkContent.pass(isGateOpen);
                             }))
-                    .limit(RateLimit.perSecond("mail", 4));
+                    // The writer's rate is lower, so that most calls still wait when its node has stopped.
+                    .limit(RateLimit.perSecond("mail", isGateOpen ? 4 : 1));
         }
     }
 
     @Override
     public void register(Node.Builder builder) {
+        database.configureViews(builder);
         builder.entity(Diary.class, Diary::new)
                 .entity(Mailing.class, () -> new Mailing(isGateOpen, mailed))
                 .view(diaries);
@@ -110,14 +95,14 @@ final class ViewContent implements StoreContent {
     public void write(Node node) {
         ask(node, Diary.class, "kept", new Diary.Write("public", 2));
         ask(node, Diary.class, "continued", new Diary.Write("public", 3));
-        for (int written = 0; written < SECRETS; written += 500) {
-            ask(node, Diary.class, "erased", new Diary.Write("secret", 500));
+        for (int written = 0; written < 3; written++) {
+            ask(node, Diary.class, "erased", new Diary.Write("secret", database.eventsPerLargeWrite()));
         }
         await().atMost(PATIENCE)
                 .ignoreExceptions()
                 .until(() -> node.view(diaries).count().toCompletableFuture().join() == 3);
 
-        database.execute(SQLITE_INTERRUPTION, POSTGRESQL_INTERRUPTION);
+        database.interruptErasure("erased");
         assertThatThrownBy(() -> ask(node, Diary.class, "erased", new Diary.Erase()))
                 .hasCauseInstanceOf(WriteFailed.class);
         assertThat(unfinishedErasures(node)).hasSize(1);
@@ -130,7 +115,7 @@ final class ViewContent implements StoreContent {
 
     @Override
     public void cleanUp() {
-        database.execute("DROP TRIGGER interrupt", "DROP FUNCTION public.interrupt CASCADE");
+        database.allowErasures();
         assertThat(mailed).as("the calls that did not wait").hasSizeLessThan(MAILINGS.size() / 2);
     }
 
@@ -147,8 +132,8 @@ final class ViewContent implements StoreContent {
 
     /** Returns how many events of the erased entity are still in the store. */
     long countSecrets() {
-        return database.count(
-                "SELECT count(*) FROM event WHERE instr(payload, CAST('secret' AS BLOB))",
-                "SELECT count(*) FROM muster.event e WHERE strpos(e::text, encode('secret', 'hex')) > 0");
+        return database.events().stream()
+                .filter(event -> event.payload().contains("secret"))
+                .count();
     }
 }
