@@ -538,6 +538,7 @@
               dev.muster.sharding.cluster.routing,
               dev.muster.sharding.cluster.transport,
               dev.muster.sharding.core,
+              dev.muster.sharding.core.archive,
               dev.muster.sharding.core.behavior,
               dev.muster.sharding.core.deferred,
               dev.muster.sharding.core.delivery,

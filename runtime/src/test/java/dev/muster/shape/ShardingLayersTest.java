@@ -39,12 +39,13 @@ class ShardingLayersTest {
             core.lifecycle:          foundation.request
             core.journal:            foundation.* pekko
             core.delivery:           foundation.* core.journal
+            core.archive:            foundation.* core.delivery core.journal
             core.behavior:           foundation.* spi core.delivery
             core.storage:            foundation.* core.behavior core.delivery core.journal core.lifecycle
             core.storage:            pekko.PluginValues
             core.keyed:              foundation.* core.behavior core.delivery
             core.entity:             foundation.* core.behavior core.delivery core.journal core.keyed
-            core.entity:             core.lifecycle core.storage
+            core.entity:             core.archive core.lifecycle core.storage
             core.outbox:             foundation.* core.behavior core.delivery core.entity core.lifecycle
             core.watch:              foundation.* core.behavior core.entity core.lifecycle core.storage
             core.pipe:               foundation.* core.behavior core.entity core.keyed core.lifecycle

@@ -92,9 +92,8 @@ public interface EntityRef<E extends Entity<E>> {
      * account.once("order-17").ask(new Withdraw(500));
      * }</pre>
      *
-     * <p>An entity keeps replies for one hour ({@code muster.once.remember}) and keeps at most 10,000 of them
-     * ({@code muster.once.most}); a {@link DurableEntity} keeps at most 200. If you might retry after the reply has
-     * been discarded, use {@link #once(String, Instant)}, or the request could run again.
+     * <p>An entity remembers each key for one hour ({@code muster.once.remember}). If you might retry later than that, use
+     * {@link #once(String, Instant)}, or the request could run again.
      *
      * @param key identifies one request to this entity, such as an order number; 1 to 200 characters
      * @throws IllegalArgumentException if the key is empty, too long or not valid Unicode

@@ -1,12 +1,22 @@
 package dev.muster.sharding;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.muster.build.Seeds;
+import dev.muster.membership.store.Snapshot;
+import dev.muster.sharding.testkit.simulation.StoredData;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.SnapshotMetadata;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,13 +27,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class KeyRetentionTest {
     private static final int MAX_REPLIES = 3;
 
-    private final ClusterKit kit = ClusterKit.of(
-            ClusterKit.application()
-                    .settings(Map.of("muster.once.most", MAX_REPLIES))
-                    .entity(Purse.class, Purse::new, EntitySettings.defaults().withSnapshotEvery(2))
-                    .entity(Register.class, Register::new),
-            1);
+    private static final int MANY = 30;
 
+    private final ClusterKit kit = ClusterKit.of(application(), 1);
     private final Instant firstTried = kit.now();
 
     static final class Register extends DurableEntity<Register, Long> {
@@ -47,9 +53,20 @@ class KeyRetentionTest {
             return kit.entity(type, "id").once(key, firstTried).await(add);
         }
 
+        CompletionStage<Long> ask(ClusterKit kit, String key) {
+            return kit.entity(type, "id").once(key).ask(add);
+        }
+
         void erase(ClusterKit kit) {
             kit.entity(type, "id").await(erase);
         }
+    }
+
+    private static ClusterKit.Application application() {
+        return ClusterKit.application()
+                .settings(Map.of("muster.once.most", MAX_REPLIES))
+                .entity(Purse.class, Purse::new, EntitySettings.defaults().withSnapshotEvery(2))
+                .entity(Register.class, Register::new);
     }
 
     static List<Kind<?>> kinds() {
@@ -89,21 +106,186 @@ class KeyRetentionTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void a_retry_after_too_many_other_keys_is_refused_across_restarts(Kind<?> kind) {
-        kind.addOnce(kit, "k", firstTried);
-        displaceReply(kind);
+    void a_retry_after_many_other_keys_gets_its_reply_across_restarts(Kind<?> kind) {
+        addKeys(kind, 0, MANY);
 
-        assertRefusedAcrossRestart(kind);
-        assertThat(kind.add(kit)).isEqualTo(MAX_REPLIES + 2);
+        assertRepliesAreKept(kind, 0, MANY);
+        kit.restart();
+        assertRepliesAreKept(kind, 0, MANY);
+        assertThat(kind.add(kit)).isEqualTo(MANY + 1);
     }
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void a_late_retry_without_its_first_time_runs_again(Kind<?> kind) {
-        kind.addOnce(kit, "k", firstTried);
-        displaceReply(kind);
+    void no_key_is_lost_if_the_entity_restarts_after_each(Kind<?> kind) {
+        for (int number = 0; number < MANY; number++) {
+            addKeys(kind, number, number + 1);
+            kit.restart();
+        }
 
-        assertThat(kind.addOnce(kit, "k", kit.now())).isEqualTo(MAX_REPLIES + 2);
+        assertRepliesAreKept(kind, 0, MANY);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void a_redelivered_batch_keeps_its_order_among_new_requests(Kind<?> kind) {
+        addKeys(kind, 0, MANY);
+        kit.restart();
+
+        List<CompletionStage<Long>> replies = new ArrayList<>();
+        List<Long> expected = new ArrayList<>();
+        for (int number = 0; number < MANY; number++) {
+            replies.add(kind.ask(kit, "key-" + (MANY - 1 - number)));
+            replies.add(kind.ask(kit, "key-" + (MANY + number)));
+            expected.addAll(List.of((long) MANY - number, MANY + number + 1L));
+        }
+
+        assertThat(replies.stream().map(kit::await)).containsExactlyElementsOf(expected);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void an_old_business_id_is_new_however_many_keys_have_come_since(Kind<?> kind) {
+        kit.advance(Duration.ofMinutes(10));
+        addKeys(kind, 0, MANY);
+        for (int number = 0; number < MANY; number++) {
+            kind.addOnce(kit, markedKey(number), kit.now());
+            kit.advance(Duration.ofSeconds(1));
+        }
+        kit.restart();
+
+        assertThat(kind.addOnce(kit, "order", firstTried)).isEqualTo(2 * MANY + 1);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void a_marked_key_is_forgotten_early_and_its_retry_is_refused_whatever_time_it_states(Kind<?> kind) {
+        String first = markedKey(0);
+        kind.addOnce(kit, first, kit.now());
+        for (int number = 1; number < MANY; number++) {
+            kit.advance(Duration.ofSeconds(1));
+            kind.addOnce(kit, markedKey(number), kit.now());
+        }
+        kit.restart();
+
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, first, kit.now()));
+        assertThat(archiveOf(kind)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void archived_keys_expire_while_others_keep_coming(Kind<?> kind) {
+        kind.addOnce(kit, "k", firstTried);
+        int sizeAfterTwoHours = 0;
+        for (int minute = 1; minute <= 240; minute++) {
+            kit.advance(Duration.ofMinutes(1));
+            addKeys(kind, minute, minute + 1);
+            if (minute == 59) {
+                assertThat(kind.addOnce(kit, "k", firstTried)).isEqualTo(1);
+            } else if (minute == 61 || minute == 100) {
+                assertRefusedAcrossRestart(kind);
+            } else if (minute == 120) {
+                sizeAfterTwoHours = archiveOf(kind).size();
+            }
+        }
+
+        assertRepliesAreKept(kind, 181, 241);
+        assertThat(archiveOf(kind)).hasSizeLessThan(sizeAfterTwoHours * 3 / 2);
+        assertThat(kind.addOnce(kit, "k", kit.now())).isEqualTo(242);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void an_expired_archive_is_deleted_and_still_refuses_a_late_retry(Kind<?> kind) {
+        kind.addOnce(kit, "k", firstTried);
+        addKeys(kind, 1, MANY);
+        kit.advance(Duration.ofMinutes(61));
+
+        kind.add(kit);
+        kind.add(kit);
+
+        assertThat(archiveOf(kind)).isEmpty();
+        assertRefusedAcrossRestart(kind);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void an_erasure_deletes_the_archive(Kind<?> kind) {
+        addKeys(kind, 0, MANY);
+        kit.restart();
+        assertThat(archiveOf(kind)).isNotEmpty();
+
+        kind.erase(kit);
+
+        assertThat(archiveOf(kind)).isEmpty();
+        assertThat(kind.addOnce(kit, "key-5", kit.now())).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void an_archive_that_outlives_an_erasure_is_unreadable_and_ignored(Kind<?> kind) {
+        addKeys(kind, 0, MANY);
+        List<Snapshot> leftovers = archiveOf(kind);
+        kind.erase(kit);
+        kit.settle();
+        leftovers.forEach(blob -> blobsOf(kind).saveSnapshot(blob).join());
+        kit.restart();
+
+        addKeys(kind, 0, MANY);
+
+        assertThat(leftovers)
+                .isNotEmpty()
+                .noneMatch(blob -> new String((byte[]) blob.state(), ISO_8859_1).contains("key-"));
+        assertThat(archiveOf(kind)).noneMatch(leftovers::contains);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void a_damaged_archive_refuses_keys_until_it_would_have_expired(Kind<?> kind) {
+        addKeys(kind, 0, MANY);
+        kit.restart();
+        archiveOf(kind)
+                .forEach(blob ->
+                        blobsOf(kind).saveSnapshot(blob.withState(new byte[40])).join());
+
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "key-0", kit.now()));
+        assertThat(kind.add(kit)).isEqualTo(MANY + 1);
+        kit.restart();
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "key-0", kit.now()));
+        kit.advance(Duration.ofMinutes(61));
+        assertThat(kind.addOnce(kit, "new", kit.now())).isEqualTo(MANY + 2);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void redelivered_batches_count_once_under_faults(Kind<?> kind) {
+        ClusterKit.explore(Seeds.share(50), KeyRetentionTest::application, faulty -> {
+            faulty.injectFaults(
+                    InjectedFault.CRASH,
+                    InjectedFault.CRASH_AFTER_COMMIT,
+                    InjectedFault.CRASH_BEFORE_COMMIT,
+                    InjectedFault.HAND_OFF,
+                    InjectedFault.PASSIVATION,
+                    InjectedFault.PAUSE,
+                    InjectedFault.STORE_FAILURE,
+                    InjectedFault.UNKNOWN_WRITE_OUTCOME);
+            Map<String, Long> replies = new ConcurrentHashMap<>();
+            for (int batch = 0; batch < 12; batch++) {
+                for (int number = 0; number < 8; number++) {
+                    String key = "key-" + (batch % 5 * 8 + number);
+                    var unused = kind.ask(faulty, key).thenAccept(reply -> replies.putIfAbsent(key, reply));
+                }
+                faulty.advance(Duration.ofSeconds(5));
+            }
+            faulty.stopFaults();
+            faulty.advance(Duration.ofMinutes(5));
+
+            for (int number = 0; number < 40; number++) {
+                long reply = faulty.await(kind.ask(faulty, "key-" + number));
+                assertThat(reply).isEqualTo(replies.getOrDefault("key-" + number, reply));
+            }
+            assertThat(kind.add(faulty)).isEqualTo(41);
+        });
     }
 
     @ParameterizedTest
@@ -117,11 +299,39 @@ class KeyRetentionTest {
         assertThat(kind.addOnce(kit, "k", firstTried)).isEqualTo(1);
     }
 
-    private void displaceReply(Kind<?> kind) {
-        for (int other = 0; other < MAX_REPLIES; other++) {
-            kit.advance(Duration.ofSeconds(1));
-            kind.addOnce(kit, "other-" + other, kit.now());
+    /** The key with the number n must be the entity's request n + 1. */
+    private void addKeys(Kind<?> kind, int from, int to) {
+        for (int number = from; number < to; number++) {
+            assertThat(kind.addOnce(kit, "key-" + number, kit.now())).isEqualTo(number + 1);
         }
+    }
+
+    private void assertRepliesAreKept(Kind<?> kind, int from, int to) {
+        addKeys(kind, from, to);
+    }
+
+    private String markedKey(int number) {
+        return "muster-once:" + kit.now().toEpochMilli() + ":" + number;
+    }
+
+    private StoredData blobsOf(Kind<?> kind) {
+        return kit.cluster().store().dataOf(kind.type().getSimpleName() + "#keys|id");
+    }
+
+    private List<Snapshot> archiveOf(Kind<?> kind) {
+        kit.settle();
+        List<Snapshot> blobs = new ArrayList<>();
+        for (Optional<SelectedSnapshot> next = blobsOf(kind).latestSnapshot(Long.MAX_VALUE); next.isPresent(); ) {
+            SnapshotMetadata found = next.get().metadata();
+            blobs.add(new Snapshot(
+                    found.persistenceId(),
+                    found.sequenceNr(),
+                    found.timestamp(),
+                    next.get().snapshot(),
+                    null));
+            next = blobsOf(kind).latestSnapshot(found.sequenceNr() - 1);
+        }
+        return blobs;
     }
 
     private void assertRefusedAcrossRestart(Kind<?> kind) {

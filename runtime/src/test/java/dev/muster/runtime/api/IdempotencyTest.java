@@ -160,16 +160,14 @@ class IdempotencyTest {
     }
 
     @Test
-    void a_late_retry_that_states_its_first_time_is_refused() {
+    void a_retry_after_many_other_keys_gets_its_reply() {
         Instant firstTried = Instant.now().minusSeconds(10);
         Map<String, String> timed =
                 Map.of(Idempotency.KEY_HEADER, "k", Idempotency.FIRST_TRIED_HEADER, firstTried.toString());
         assertThat(post("Till/g/Add@2", timed, "{\"cents\":1}")).isEqualTo("200 1");
         displaceReplies("g");
 
-        assertThat(post("Till/g/Add@2", timed, "{\"cents\":1}"))
-                .startsWith("410 ")
-                .contains("\"outcome\":\"unknown\"");
+        assertThat(post("Till/g/Add@2", timed, "{\"cents\":1}")).isEqualTo("200 1");
     }
 
     @Test
@@ -183,7 +181,7 @@ class IdempotencyTest {
         node.close();
         node = startNode();
 
-        assertThat(post("Till/h/Add@2", uuid, "{\"cents\":1}")).startsWith("410 ");
+        assertThat(post("Till/h/Add@2", uuid, "{\"cents\":1}")).isEqualTo("200 1");
         assertThat(post("Till/h/Add@2", "other-0", "{\"cents\":1}")).startsWith("422 ");
         assertThat(post("Till/i/Add@2", "rejected", "{\"cents\":-1}"))
                 .startsWith("409 ")
@@ -192,7 +190,7 @@ class IdempotencyTest {
     }
 
     private static void displaceReplies(String id) {
-        for (int other = 0; other < MAX_REPLIES; other++) {
+        for (int other = 0; other < 5 * MAX_REPLIES; other++) {
             assertThat(post("Till/" + id + "/Add@2", "other-" + other, "{\"cents\":0}"))
                     .startsWith("200 ");
         }

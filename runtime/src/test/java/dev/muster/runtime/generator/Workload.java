@@ -236,6 +236,13 @@ final class Workload {
         observe(send(input), reply -> onReply(input, reply), failure -> onFailure(input, failure));
     }
 
+    private boolean isOlderThanShortRetention(Input input) {
+        Instant cutoff = app.now().minus(Duration.ofMinutes(1));
+        return keyedRequests.stream()
+                .anyMatch(request ->
+                        request.input().equals(input) && request.firstTried().isBefore(cutoff));
+    }
+
     private void askOnce(KeyedRequest request) {
         Input input = request.input();
         String key = "key" + input.number;
@@ -289,7 +296,8 @@ final class Workload {
         } else if (failure instanceof RequestForgotten) {
             model.count(RarePath.REQUEST_FORGOTTEN);
             model.require(
-                    random.has(Feature.SHORT_REPLY_RETENTION) || random.has(Feature.FULL_OUTBOX),
+                    (random.has(Feature.SHORT_REPLY_RETENTION) || random.has(Feature.FULL_OUTBOX))
+                            && isOlderThanShortRetention(input),
                     "A recent key must not be forgotten",
                     input);
         } else if (failure instanceof AskTimeout) {

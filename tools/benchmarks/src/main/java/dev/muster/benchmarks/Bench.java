@@ -1,5 +1,6 @@
 package dev.muster.benchmarks;
 
+import dev.muster.benchmarks.lifecycle.KeyRetentionBenchmark;
 import dev.muster.benchmarks.activation.ActivationBenchmark;
 import dev.muster.benchmarks.api.ApiBenchmark;
 import dev.muster.benchmarks.balance.BalanceBenchmark;
@@ -86,6 +87,7 @@ public final class Bench {
                     "hot-entity",
                     "writes to one entity, with and without group commit, compared with Pekko",
                     HotEntityBenchmark::run),
+            new Case("keys", "keyed requests to a durable entity that remembers many keys", KeyRetentionBenchmark::run),
             new Case(
                     "overload", "useful replies at up to ten times the capacity, and recovery", OverloadBenchmark::run),
             new Case("handoff", "message loss and delay during planned shard hand-offs", HandOffBenchmark::run),

@@ -16,6 +16,7 @@ import dev.muster.sharding.core.delivery.Recurrence;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.RetryState;
+import dev.muster.sharding.core.delivery.StoredReplies;
 import dev.muster.sharding.core.delivery.StoredReply;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -162,11 +163,19 @@ public final class DeliveryTracker {
         return (outbox != null && outbox.size() > 0) || (reminders != null && reminders.firstDue(nowMillis) != null);
     }
 
-    /** Returns whether a message was answered, or a sender removed from the inbox, since the last write. */
+    /** Returns whether a message was answered, a sender removed from the inbox, or a reply archived since the last write. */
     public boolean hasUnstoredProgress() {
         Outbox outbox = outbox();
         Inbox inbox = inbox();
-        return (outbox != null && outbox.hasUnstoredSettlements()) || (inbox != null && inbox.hasUnstoredEvictions());
+        StoredReplies replies = replies();
+        return (outbox != null && outbox.hasUnstoredSettlements())
+                || (inbox != null && inbox.hasUnstoredEvictions())
+                || (replies != null && replies.proposal() != null);
+    }
+
+    /** Returns the stored replies, or null if the entity has never had one. */
+    public @Nullable StoredReplies replies() {
+        return deliveryState == null ? null : deliveryState.replies();
     }
 
     /** Returns the class of the current request if its reply will be stored, and otherwise null. */

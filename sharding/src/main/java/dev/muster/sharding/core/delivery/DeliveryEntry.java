@@ -8,8 +8,9 @@ import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
+import org.jspecify.annotations.Nullable;
 
-/** One stored change to an entity's outbox, inbox or reminders. */
+/** One stored change to an entity's outbox, inbox, reminders or archive of replies. */
 public sealed interface DeliveryEntry {
     /**
      * Returns a copy with the given {@link TraceContext} if this entry leads to a request, and otherwise this entry.
@@ -132,6 +133,23 @@ public sealed interface DeliveryEntry {
         @Override
         public Reminder withContext(RequestContext newContext) {
             return new Reminder(name, dueMillis, request, recurrence, trace, newContext);
+        }
+    }
+
+    /**
+     * Records how far the entity's replies have been archived; see {@link StoredReplies}.
+     *
+     * @param lostBeforeMillis an unmarked key that was first tried before this time may be neither stored nor archived
+     * @param head null if there is no archive
+     * @param lastKey with {@code lastRepliedAtMillis}, identifies the newest reply that is archived; empty for none
+     */
+    record RepliesArchived(long lostBeforeMillis, @Nullable ArchiveHead head, String lastKey, long lastRepliedAtMillis)
+            implements DeliveryEntry {
+        public static RepliesArchived of(
+                long lostBeforeMillis, @Nullable ArchiveHead head, @Nullable StoredReply last) {
+            return last == null
+                    ? new RepliesArchived(lostBeforeMillis, head, "", 0)
+                    : new RepliesArchived(lostBeforeMillis, head, last.key().text(), last.repliedAtMillis());
         }
     }
 

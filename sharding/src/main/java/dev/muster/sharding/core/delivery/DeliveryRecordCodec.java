@@ -30,10 +30,10 @@ import java.util.List;
  * Encodes and decodes a {@link DeliveryRecord}. There are two formats. The older one contains only stored replies, and
  * members that do not support entries can read it. The newer one appends the entries.
  *
- * <p>A request context is stored as the removals of two reminders. The first has
- * the empty name, which no application can use, and the name of the second contains the context. They precede the
- * message or reminder to which the context belongs, or stand alone for a {@link DeliveryEntry.ProcessContext}. That
- * release must encode a record that it has decoded to the same bytes, because it applies a workflow's patches to them.
+ * <p>A request context is stored as the removals of two reminders. The first has the empty name, which no application can
+ * use, and the name of the second contains the context. They precede the message or reminder to which the context belongs,
+ * or stand alone for a {@link DeliveryEntry.ProcessContext}. Every release must encode a record that it has decoded to the
+ * same bytes, because it applies a workflow's patches to them.
  */
 public final class DeliveryRecordCodec {
     /** A {@link DeliveryEntry.MessageErases} is stored as the removal of a reminder, which earlier releases ignore. */
@@ -216,6 +216,8 @@ public final class DeliveryRecordCodec {
             out.writeVarint(REMINDER_REMOVED).writeString(removal.name());
         } else if (entry instanceof DeliveryEntry.MessageErases erasing) {
             writeEntry(new ReminderRemoved(ERASING_PREFIX + erasing.number()), out);
+        } else if (entry instanceof DeliveryEntry.RepliesArchived archived) {
+            writeEntry(new ReminderRemoved(RepliesArchivedText.encode(archived)), out);
         } else {
             throw new AssertionError("unhandled " + entry);
         }
@@ -258,6 +260,10 @@ public final class DeliveryRecordCodec {
     }
 
     private static DeliveryEntry toRemovalOrMark(String name) {
+        DeliveryEntry archived = RepliesArchivedText.decode(name);
+        if (archived != null) {
+            return archived;
+        }
         return name.startsWith(ERASING_PREFIX)
                         && name.substring(ERASING_PREFIX.length()).matches("[0-9]{1,18}")
                 ? new DeliveryEntry.MessageErases(Long.parseLong(name.substring(ERASING_PREFIX.length())))

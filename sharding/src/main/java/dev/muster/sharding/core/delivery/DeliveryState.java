@@ -9,6 +9,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.MessageSettled;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.DeliveryEntry.ReminderRemoved;
+import dev.muster.sharding.core.delivery.DeliveryEntry.RepliesArchived;
 import dev.muster.sharding.core.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -79,14 +80,20 @@ public final class DeliveryState {
                 inbox.stopDraining();
             }
         }
-        if (deliveryRecord.evictedBeforeMillis() != 0
-                || !deliveryRecord.replies().isEmpty()) {
-            StoredReplies current = replies == null ? new StoredReplies(retention) : replies;
-            current.raiseEvictionWatermark(deliveryRecord.evictedBeforeMillis());
-            deliveryRecord.replies().forEach(current::add);
-            replies = current;
+        RepliesArchived archive = null;
+        for (DeliveryEntry entry : deliveryRecord.entries()) {
+            if (entry instanceof RepliesArchived archived) {
+                archive = archived;
+            } else {
+                applyEntry(entry);
+            }
         }
-        deliveryRecord.entries().forEach(this::applyEntry);
+        if (archive != null
+                || deliveryRecord.evictedBeforeMillis() != 0
+                || !deliveryRecord.replies().isEmpty()) {
+            replies = replies == null ? new StoredReplies(retention) : replies;
+            replies.apply(deliveryRecord, archive);
+        }
     }
 
     private void applyEntry(DeliveryEntry entry) {
@@ -116,9 +123,14 @@ public final class DeliveryState {
         return replies == null ? null : replies.find(key);
     }
 
-    /** Returns whether an unknown idempotency key is old enough that its reply may have been evicted. */
-    public boolean mayHaveEvictedReply(IdempotencyKey key) {
-        return replies != null && replies.mayHaveEvicted(key);
+    /** Returns whether a key that is neither stored nor archived is old enough that its request may have run. */
+    public boolean mayHaveForgotten(IdempotencyKey key) {
+        return replies != null && replies.mayHaveForgotten(key);
+    }
+
+    /** Returns the stored replies, or null if the entity has never had one. */
+    public @Nullable StoredReplies replies() {
+        return replies;
     }
 
     /**
@@ -175,7 +187,7 @@ public final class DeliveryState {
 
     /**
      * Builds the record for the entity's next write. It contains the handler's new entries and replies, plus the outbox
-     * settlements and inbox evictions since the last write.
+     * settlements, inbox evictions and archived replies since the last write.
      *
      * @param newEntries the entries that the handler produced; this method assigns numbers to their outgoing messages
      */
@@ -186,6 +198,10 @@ public final class DeliveryState {
         }
         if (inbox != null) {
             entries.addAll(inbox.unstoredEvictions());
+        }
+        RepliesArchived archive = replies == null ? null : replies.proposal();
+        if (archive != null && !hasTombstone(newEntries)) {
+            entries.add(archive);
         }
         long lastNumber = outbox == null ? 0 : outbox.lastMessageNumber();
         for (DeliveryEntry entry : newEntries) {
@@ -261,9 +277,7 @@ public final class DeliveryState {
         if (!processContext.isEmpty()) {
             entries.add(new DeliveryEntry.ProcessContext(processContext));
         }
-        return replies == null
-                ? new DeliveryRecord(0, List.of(), entries)
-                : new DeliveryRecord(replies.evictedBeforeMillis(), replies.allReplies(), entries);
+        return replies == null ? new DeliveryRecord(0, List.of(), entries) : replies.toFullRecord(entries);
     }
 
     /** Returns the approximate number of replies and entries in {@link #toFullRecord}. */

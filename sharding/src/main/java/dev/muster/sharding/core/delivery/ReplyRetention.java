@@ -6,14 +6,17 @@ import java.time.Duration;
  * The limits on an entity's stored replies. The limits of its inbox and outbox are derived from them.
  *
  * @param maxAge how long a reply is kept, from 1 minute to 365 days; set by {@code muster.once.remember}
- * @param maxReplies the number of replies above which the oldest are evicted, from 1 to 1,000,000; set by
+ * @param maxReplies the number of replies above which the oldest are archived, from 1 to 1,000,000; set by
  *     {@code muster.once.most}
  */
 public record ReplyRetention(Duration maxAge, int maxReplies) {
     /** The same defaults as in {@code reference.conf}. */
     public static final ReplyRetention DEFAULT = new ReplyRetention(Duration.ofHours(1), 10_000);
 
-    /** The approximate total size of an entity's stored replies above which the oldest are evicted. */
+    /** The number of archived keys at which an entity refuses new ones. */
+    public static final int MAX_ARCHIVED_KEYS = 1_000_000;
+
+    /** The approximate total size of an entity's stored replies above which the oldest are archived. */
     static final int MAX_BYTES = 8 << 20;
 
     private static final int MAX_REPLIES_PER_DURABLE_ENTITY = 200;

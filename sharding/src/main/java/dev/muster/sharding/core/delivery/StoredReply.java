@@ -10,7 +10,7 @@ import dev.muster.sharding.foundation.request.IdempotencyKey;
  * @param repliedAtMillis the time of the reply, in epoch milliseconds
  */
 public record StoredReply(IdempotencyKey key, String requestName, long repliedAtMillis, EncodedReply answer) {
-    int estimatedBytes() {
+    public int estimatedBytes() {
         return 100
                 + 2 * key.text().length()
                 + (key.fingerprint() == null ? 0 : 72)

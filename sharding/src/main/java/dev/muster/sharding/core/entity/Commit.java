@@ -117,7 +117,10 @@ final class Commit {
             return false;
         }
         KeyedRequestId id = input.keyedId();
-        return id == null || (keySources.size() < maxKeys() && !keySources.contains(id.source()));
+        return id == null
+                || (keySources.size() < maxKeys()
+                        && !keySources.contains(id.source())
+                        && !input.mustWaitForArchive(instance));
     }
 
     /** If the outcome of the commit is lost, the retries of all members must still find their stored replies. */

@@ -83,6 +83,11 @@ interface EntityInput {
         return false;
     }
 
+    /** Returns whether the instance has to read or write its archive of replies before it can handle the input. */
+    default boolean mustWaitForArchive(EntityInstance instance) {
+        return false;
+    }
+
     /** Returns what identifies the copies of the input, or null if they cannot be recognized. */
     default @Nullable KeyedRequestId keyedId() {
         return null;

@@ -9,11 +9,14 @@ import dev.muster.sharding.core.behavior.FeatureSource;
 import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.core.behavior.StateGuard;
+import dev.muster.sharding.core.delivery.ArchiveLookup;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.watch.UpdateLog;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +41,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     private @Nullable DeliveryTracker tracker;
 
     private @Nullable WakeupEntry wakeup;
+    private @Nullable ArchivedReplies archive;
 
     /** Has the span of the recovery, which includes {@code onActivate}. Null afterward. */
     private @Nullable Turn recovery;
@@ -210,10 +214,40 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
             mailbox.shard().forgetDeliveryState(mailbox.entityId());
             return false;
         }
+        archive = ArchivedReplies.openIfNeeded(this);
         submit(StoredWork.RECOVERED);
         wakeup().restore();
         // A process that was waiting for a call has to repeat it.
         return hasDueWork() || (behavior.state() instanceof ProcessState process && process.isAwaitingCall());
+    }
+
+    /** Returns whether a request cannot be decided before the archive of replies has been read or written. */
+    boolean mustWaitForArchive(RequestDelivery delivery) {
+        return archive != null && archive.mustWait(delivery);
+    }
+
+    void awaitArchive(RequestDelivery delivery, IdempotencyKey key) {
+        Objects.requireNonNull(archive).await(delivery, key);
+    }
+
+    ArchiveLookup findInArchive(RequestDelivery delivery) {
+        return archive != null && delivery.key() instanceof IdempotencyKey key
+                ? archive.find(key)
+                : ArchiveLookup.NEW_KEY;
+    }
+
+    /** Lets the archive of replies follow a write or an erasure that has committed. */
+    void updateArchive(boolean isErased) {
+        if (archive != null && (isErased || !archive.isCurrent())) {
+            archive.archive().discard();
+            archive = null;
+        }
+        if (archive == null && !isErased) {
+            archive = ArchivedReplies.openIfNeeded(this);
+        }
+        if (archive != null) {
+            archive.archive().afterCommit();
+        }
     }
 
     private boolean hasDueWork() {

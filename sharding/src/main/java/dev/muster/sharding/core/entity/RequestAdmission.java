@@ -5,6 +5,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.ProcessState;
+import dev.muster.sharding.core.delivery.ArchiveLookup;
 import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.delivery.StoredReply;
@@ -70,6 +71,10 @@ public final class RequestAdmission {
                 delivery.replyTo().fail(ReplyStatus.REJECTED, "not yet");
             }
             instance.storeDeliveryProgress(); // The receiver may be waiting to be erased, and will ask again.
+            return;
+        }
+        if (delivery.key() instanceof IdempotencyKey key && instance.mustWaitForArchive(delivery)) {
+            instance.awaitArchive(delivery, key);
             return;
         }
         String overloadReason = instance.behavior().overloadReason();
@@ -148,14 +153,16 @@ public final class RequestAdmission {
         }
         KeyedRequestId id = Objects.requireNonNull(KeyedRequestId.of(delivery));
         DeliveryState stored = instance.getOrCreateTracker().state();
-        StoredReply reply = stored == null ? null : stored.findStoredReply(key);
+        ArchiveLookup archived = instance.findInArchive(delivery);
+        StoredReply reply = archived.reply() != null || stored == null ? archived.reply() : stored.findStoredReply(key);
         if (reply != null) {
             return !key.hasOtherCallerThan(reply.key());
         }
         ParkedRequest parked = instance.mailbox().findParked(id);
         KeyedRequests.Original first =
                 parked == null ? instance.mailbox().shard().unstoredReplies().find(id) : parked.original();
-        return (stored != null && stored.mayHaveEvictedReply(key))
+        return archived.mayHaveRun()
+                || (stored != null && stored.mayHaveForgotten(key))
                 || (first != null && !key.hasOtherCallerThan(first.key()))
                 || instance.mailbox().shard().recentOutcomes().hasOutcomeFor(delivery);
     }
@@ -210,6 +217,7 @@ public final class RequestAdmission {
                 new KeyedRequests.Records(
                         parked == null ? null : parked.original(),
                         instance.getOrCreateTracker().state(),
+                        instance.findInArchive(delivery),
                         unstored.find(id)),
                 instance.behavior().handlers(),
                 instance.mailbox().platform().currentTimeMillis());

@@ -115,6 +115,11 @@ final class RequestInput extends Mailbox.MessageNode {
     }
 
     @Override
+    public boolean mustWaitForArchive(EntityInstance instance) {
+        return instance.mustWaitForArchive(delivery);
+    }
+
+    @Override
     public @Nullable KeyedRequestId keyedId() {
         return KeyedRequestId.of(delivery);
     }

@@ -274,6 +274,7 @@ final class TurnRunner {
                 onSucceeded.run();
             }
         });
+        instance.updateArchive(committed.isErasure());
         if (committed.isErasure()) {
             try {
                 notifyOrThrow();

@@ -177,7 +177,7 @@ public final class JournalSession {
     }
 
     public CompletableFuture<?> deleteSnapshots(String snapshotId, long toSequenceNr) {
-        return system.limitSnapshotCall(system.store().deleteSnapshots(snapshotId, SnapshotRange.upTo(toSequenceNr)));
+        return system.deleteSnapshots(snapshotId, SnapshotRange.upTo(toSequenceNr));
     }
 
     /** Releases the session. Operations that are in progress may still take effect. Idempotent. */

@@ -116,7 +116,20 @@ public final class SystemStore implements Extension {
 
     /** Loads the newest snapshot under an id, without acquiring a fence. */
     public CompletableFuture<Optional<Snapshot>> loadSnapshot(String snapshotId) {
-        return limitSnapshotCall(store.loadSnapshot(snapshotId, SnapshotRange.ALL));
+        return loadSnapshot(snapshotId, SnapshotRange.ALL);
+    }
+
+    public CompletableFuture<Optional<Snapshot>> loadSnapshot(String snapshotId, SnapshotRange range) {
+        return limitSnapshotCall(store.loadSnapshot(snapshotId, range));
+    }
+
+    /** Saves a snapshot that belongs to no journal. */
+    public CompletableFuture<?> saveSnapshot(Snapshot snapshot) {
+        return limitSnapshotCall(store.saveSnapshot(snapshot));
+    }
+
+    public CompletableFuture<?> deleteSnapshots(String snapshotId, SnapshotRange range) {
+        return limitSnapshotCall(store.deleteSnapshots(snapshotId, range));
     }
 
     public Platform platform() {

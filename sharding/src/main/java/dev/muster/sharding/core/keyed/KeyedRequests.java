@@ -3,7 +3,9 @@ package dev.muster.sharding.core.keyed;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.HandlerRegistry;
+import dev.muster.sharding.core.delivery.ArchiveLookup;
 import dev.muster.sharding.core.delivery.DeliveryState;
+import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.StoredReply;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
@@ -28,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  * has just ended                       RecentOutcomes       gets its outcome
  * is waiting for a deferred reply      the instance         joins it
  * has a stored reply                   DeliveryState        gets that reply
+ * has an archived reply                ReplyArchive         gets that reply
  * may have been forgotten              DeliveryState        fails, or its sender is challenged
  * has a reply that was never stored    UnstoredReplies      makes the instance store that reply
- * is unknown                                                runs the handler
+ * is unknown                                                runs the handler, unless the archive is full
  * </pre>
  *
  * <p>The first row, {@link #getsOutcomeOf}, applies as soon as a copy leaves the mailbox, because it needs no instance.
@@ -50,6 +53,7 @@ public record KeyedRequests(TypeProtocol protocol) {
     public record Records(
             @Nullable Original parked,
             @Nullable DeliveryState stored,
+            ArchiveLookup archived,
             @Nullable Original unstored) {}
 
     /** An {@link Answer} or an {@link Action}. */
@@ -101,6 +105,7 @@ public record KeyedRequests(TypeProtocol protocol) {
         DeliveryState stored = known.stored();
         if (copy.key() instanceof IdempotencyKey key) {
             StoredReply reply = stored == null ? null : stored.findStoredReply(key);
+            reply = reply == null ? known.archived().reply() : reply;
             if (reply != null) {
                 return unlessReused(
                         new Answer(reply.answer()), reply.key(), reply.requestName(), copy, request, handlers);
@@ -110,16 +115,17 @@ public record KeyedRequests(TypeProtocol protocol) {
                         ReplyStatus.FORGOTTEN, copy.label() + " has finished and was erased before it could reply"));
             }
             // This check precedes the next one, whose rejection would imply that the request has never run.
-            if (stored != null && stored.mayHaveEvictedReply(key) && !handlers.isRepeatedStart(request)) {
+            boolean mayHaveRun = known.archived().mayHaveRun() || (stored != null && stored.mayHaveForgotten(key));
+            if (mayHaveRun && !handlers.isRepeatedStart(request)) {
                 return forgotten(copy, key, "has discarded replies that are newer than");
             }
-            if (key.firstTriedMillis() > nowMillis + DeliveryTracker.MAX_CLOCK_SKEW.toMillis()) {
+            if (key.effectiveFirstTriedMillis() > nowMillis + DeliveryTracker.MAX_CLOCK_SKEW.toMillis()) {
                 return new Answer(
                         FailureCodec.keyFromTheFuture(
                                 copy.label() + " received the idempotency key [" + key.text()
                                         + "] with a timestamp in the future: the clocks of the nodes differ by more than a minute"));
             }
-            if (!handlers.admitKeyedRequest(request, key.firstTriedMillis())) {
+            if (!handlers.admitKeyedRequest(request, key.effectiveFirstTriedMillis())) {
                 return forgotten(copy, key, "has been erased since");
             }
         } else if (copy.key() instanceof OutboxMessageKey key && stored != null) {
@@ -129,6 +135,13 @@ public record KeyedRequests(TypeProtocol protocol) {
             }
         }
         Original unstored = known.unstored();
+        if (unstored == null && known.archived().isFull()) {
+            return new Answer(EncodedReply.failure(
+                    ReplyStatus.OVERLOADED,
+                    copy.label() + " remembers " + ReplyRetention.MAX_ARCHIVED_KEYS + " idempotency keys, and takes no"
+                            + " new one until some have expired; spread the requests over more entities, or shorten"
+                            + " muster.once.remember"));
+        }
         return unstored == null
                 ? Action.RUN_HANDLER
                 : unlessReused(

@@ -514,6 +514,11 @@ public final class Lifecycle {
         return List.of(Output.POSTPONE_ERASURE, Output.FINISH_INPUT);
     }
 
+    /** Ends a wait for the archive of replies, which counts as a write. The request that needs it is queued again. */
+    public void onArchiveReady() {
+        moveTo(Phase.ACTIVE);
+    }
+
     private List<Output> eraseData() {
         moveTo(Phase.ERASING);
         return List.of(Output.ERASE_DATA);

@@ -5,6 +5,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
+import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
@@ -114,6 +115,10 @@ public interface EntityStorage {
     /** Returns why the recovery has failed if the stored data is the cause, and otherwise null. */
     default @Nullable UnreadableData unreadableData() {
         return null;
+    }
+
+    default SystemStore store() {
+        throw new AssertionError("the store was requested for an entity without storage");
     }
 
     /** Returns the name of the store, for log and error messages. */

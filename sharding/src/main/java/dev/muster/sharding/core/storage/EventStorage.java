@@ -62,6 +62,11 @@ final class EventStorage implements EntityStorage {
     }
 
     @Override
+    public SystemStore store() {
+        return store;
+    }
+
+    @Override
     public String displayName() {
         return "the journal";
     }

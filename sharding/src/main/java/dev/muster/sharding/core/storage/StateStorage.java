@@ -75,6 +75,11 @@ final class StateStorage implements EntityStorage {
     }
 
     @Override
+    public SystemStore store() {
+        return system;
+    }
+
+    @Override
     public String displayName() {
         return "the state store";
     }

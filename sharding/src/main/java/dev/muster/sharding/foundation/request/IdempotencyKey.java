@@ -1,10 +1,10 @@
 package dev.muster.sharding.foundation.request;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**

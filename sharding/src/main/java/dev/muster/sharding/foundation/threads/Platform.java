@@ -8,6 +8,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -42,6 +43,11 @@ public interface Platform {
 
     /** Returns a generator that only the calling thread may use. */
     RandomGenerator random();
+
+    /** Returns 128 random bits that cannot be derived from other random values. */
+    default UUID newSecret() {
+        return new UUID(random().nextLong(), random().nextLong());
+    }
 
     /** Makes {@code future} fail with a {@code TimeoutException} unless it completes in time, and returns it. */
     <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout);
@@ -112,6 +118,12 @@ public interface Platform {
         @Override
         public RandomGenerator random() {
             return RANDOM.get();
+        }
+
+        @Override
+        public UUID newSecret() {
+            SecureRandom secure = new SecureRandom();
+            return new UUID(secure.nextLong(), secure.nextLong());
         }
 
         @Override

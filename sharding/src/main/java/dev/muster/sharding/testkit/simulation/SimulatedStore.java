@@ -322,7 +322,7 @@ public final class SimulatedStore {
             return SimulatedNode.nameOf(shardOf(persistenceId));
         }
         EntityName entity = entityOf(persistenceId);
-        return entity.type().replace("#2", "") + " [" + entity.id() + "]";
+        return entity.type().replaceFirst("#.*", "") + " [" + entity.id() + "]";
     }
 
     private int nodeIndexOf(String persistenceId) {

@@ -95,7 +95,8 @@ public final class StoredData {
     }
 
     public CompletableFuture<?> saveSnapshot(Snapshot snapshot) {
-        return memory.saveSnapshot(snapshot.withState(roundTrip(snapshot.state())));
+        return memory.saveSnapshot(
+                snapshot.state() instanceof byte[] ? snapshot : snapshot.withState(roundTrip(snapshot.state())));
     }
 
     /** Replaces the durable state as a new owner would. */

@@ -25,10 +25,11 @@ class DeliveryStateTest {
 
     private static StoredReply storedReply(String key, long atMillis, int bytes) {
         return new StoredReply(
-                new IdempotencyKey(key, atMillis - 5),
-                "Add",
-                atMillis,
-                EncodedReply.success(new Cbor(new byte[bytes])));
+                marked(key, atMillis - 5), "Add", atMillis, EncodedReply.success(new Cbor(new byte[bytes])));
+    }
+
+    private static IdempotencyKey marked(String name, long firstTriedMillis) {
+        return new IdempotencyKey("muster-once:" + Math.max(0, firstTriedMillis) + ":" + name, firstTriedMillis);
     }
 
     private static DeliveryRecord part(String key, long atMillis) {
@@ -36,31 +37,28 @@ class DeliveryStateTest {
     }
 
     @Test
-    void evicting_the_oldest_reply_at_the_limit_raises_the_watermark() {
+    void evicting_the_oldest_marked_key_at_the_limit_raises_the_watermark() {
         DeliveryState deliveryState = new DeliveryState(new ReplyRetention(HOUR, 2), 1);
         deliveryState.apply(part("a", 1_000));
         deliveryState.apply(part("b", 2_000));
-        assertThat(deliveryState.mayHaveEvictedReply(new IdempotencyKey("new", 0)))
-                .isFalse();
+        assertThat(deliveryState.mayHaveForgotten(marked("new", 0))).isFalse();
 
         deliveryState.apply(part("c", 3_000));
 
-        assertThat(deliveryState.findStoredReply(new IdempotencyKey("a", 995))).isNull();
-        assertThat(deliveryState.findStoredReply(new IdempotencyKey("b", 0))).isEqualTo(storedReply("b", 2_000, 1));
-        assertThat(deliveryState.mayHaveEvictedReply(new IdempotencyKey("a", 995)))
-                .isTrue();
-        assertThat(deliveryState.mayHaveEvictedReply(new IdempotencyKey("new", 996)))
-                .isFalse();
+        assertThat(deliveryState.findStoredReply(marked("a", 995))).isNull();
+        assertThat(deliveryState.findStoredReply(marked("b", 1_995))).isEqualTo(storedReply("b", 2_000, 1));
+        assertThat(deliveryState.mayHaveForgotten(marked("a", 995))).isTrue();
+        assertThat(deliveryState.mayHaveForgotten(marked("new", 996))).isFalse();
     }
 
     @Test
     void a_key_from_a_clock_that_is_ahead_does_not_make_other_new_keys_look_evicted() {
         DeliveryState deliveryState = new DeliveryState(ReplyRetention.DEFAULT.forDurableEntity(), 1);
         for (long now = 10; now < 50_000; now += 10) {
-            assertThat(deliveryState.mayHaveEvictedReply(new IdempotencyKey("k" + now, now - 5)))
+            assertThat(deliveryState.mayHaveForgotten(marked("k" + now, now - 5)))
                     .as("at %d ms", now)
                     .isFalse();
-            IdempotencyKey key = new IdempotencyKey("k" + now, now % 500 == 0 ? now + 30_000 : now - 5);
+            IdempotencyKey key = marked("k" + now, now % 500 == 0 ? now + 30_000 : now - 5);
             deliveryState.apply(
                     DeliveryRecord.ofReply(new StoredReply(key, "Add", now, EncodedReply.success(Cbor.EMPTY))));
         }
@@ -74,7 +72,7 @@ class DeliveryStateTest {
         DeliveryState deliveryState = new DeliveryState(new ReplyRetention(HOUR, 20), 1);
         List<IdempotencyKey> keys = new ArrayList<>();
         for (long now = 0; now < 500_000; now += 1000) {
-            IdempotencyKey key = new IdempotencyKey("k" + now, now + random.nextInt(-60_000, 60_000));
+            IdempotencyKey key = marked("k" + now, now + random.nextInt(-60_000, 60_000));
             keys.add(key);
 
             deliveryState.apply(
@@ -82,7 +80,7 @@ class DeliveryStateTest {
 
             assertThat(keys)
                     .allMatch(known ->
-                            deliveryState.findStoredReply(known) != null || deliveryState.mayHaveEvictedReply(known));
+                            deliveryState.findStoredReply(known) != null || deliveryState.mayHaveForgotten(known));
             assertThat(keys.subList(Math.max(0, keys.size() - 10), keys.size()))
                     .allMatch(latest -> deliveryState.findStoredReply(latest) != null);
         }
@@ -98,8 +96,7 @@ class DeliveryStateTest {
         deliveryState.apply(part("c", HOUR.toMillis() + 1));
 
         assertThat(deliveryState.entryCount()).isEqualTo(2);
-        assertThat(deliveryState.mayHaveEvictedReply(new IdempotencyKey("a", -5)))
-                .isTrue();
+        assertThat(deliveryState.mayHaveForgotten(marked("a", -5))).isTrue();
     }
 
     @Test
@@ -112,7 +109,7 @@ class DeliveryStateTest {
         deliveryState.apply(DeliveryRecord.ofReply(storedReply("c", 2, 2 * ReplyRetention.MAX_BYTES)));
 
         assertThat(deliveryState.entryCount()).isEqualTo(1);
-        assertThat(deliveryState.findStoredReply(new IdempotencyKey("c", 0))).isNotNull();
+        assertThat(deliveryState.findStoredReply(marked("c", -3))).isNotNull();
     }
 
     private static OutgoingMessage outgoing(long number, int bytes) {
@@ -164,7 +161,7 @@ class DeliveryStateTest {
         deliveryState.expireReplies(1001 + HOUR.toMillis());
 
         assertThat(deliveryState.toFullRecord().replies()).isEmpty();
-        assertThat(deliveryState.mayHaveEvictedReply(key)).isTrue();
+        assertThat(deliveryState.mayHaveForgotten(key)).isTrue();
     }
 
     @Test
