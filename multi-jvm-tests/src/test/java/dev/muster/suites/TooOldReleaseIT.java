@@ -1,5 +1,10 @@
 package dev.muster.suites;
 
+import org.apache.pekko.actor.PoisonPill;
+import org.apache.pekko.actor.ActorRef;
+import java.time.Duration;
+import dev.muster.testkit.NodeSetup;
+import dev.muster.runtime.Node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +24,17 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class TooOldReleaseIT {
     private static final String TOO_OLD = "runs a version of Muster that is too old for a rolling upgrade";
+    private static final String REFUSED = "runs a newer Muster and refuses this version";
+
+    /** An old node that also finds a member of the previous release reports its refusal only when it gives up. */
+    static final class ImpatientThirdNode implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            if (name.equals("n3")) {
+                node.joinTimeout(Duration.ofSeconds(30));
+            }
+        }
+    }
 
     @BeforeAll
     static void unpack() throws IOException, InterruptedException {
@@ -71,9 +87,11 @@ class TooOldReleaseIT {
     @ClusterTest(
             nodes = 1,
             entities = Ledger.class,
+            setup = ImpatientThirdNode.class,
             release = FormerMuster.PREVIOUS,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void an_old_node_that_the_previous_release_admits_leaves_and_harms_no_member(Cluster cluster, History history) {
+    void an_old_node_is_refused_during_an_upgrade_and_harms_no_member(Cluster cluster, History history) {
+        Release old = Release.of(Path.of(FormerMuster.WITH_CONTEXTS));
         cluster.awaitAllUp();
         ClusterNode current = cluster.start(Release.present());
         cluster.awaitAllUp();
@@ -81,16 +99,24 @@ class TooOldReleaseIT {
 
         try (Load load = Load.beginPatiently(history, members)) {
             load.awaitAcknowledged(cluster, 100);
-            ClusterNode old = cluster.start(Release.of(Path.of(FormerMuster.WITH_CONTEXTS)));
-            cluster.await("the old node has exited", Cluster.PATIENCE, () -> !old.isAlive());
-            cluster.awaitAllUp();
+            assertThatThrownBy(() -> cluster.start(old)).hasMessageContaining(REFUSED);
+
+            // The old node now hears only from the previous release, which admits it.
+            current.run(node -> node.system()
+                    .classicSystem()
+                    .actorSelection("/system/muster-hello")
+                    .tell(PoisonPill.getInstance(), ActorRef.noSender()));
+            ClusterNode admitted = cluster.start(old);
+            cluster.await("the old node has left", Cluster.PATIENCE, () -> !admitted.isAlive() || admitted.isTerminated());
+            for (ClusterNode member : members) {
+                cluster.await("the old node is removed", Cluster.PATIENCE, () -> member.members().size() == 2);
+            }
             load.awaitAcknowledged(cluster, 100);
 
             Audit.requireAnswered(load);
         }
 
-        assertThat(cluster.living()).isEqualTo(members);
-        assertThat(current.log()).content().contains("its version of Muster is too old");
+        assertThat(members).allMatch(member -> member.isAlive() && !member.isTerminated());
         Audit.requireValid(cluster, current, history);
     }
 
@@ -127,7 +153,7 @@ class TooOldReleaseIT {
         upgraded.restart();
         cluster.awaitAllUp();
 
-        requireRefused(cluster, old, old::restart, "runs a newer Muster and refuses this version");
+        requireRefused(cluster, old, old::restart, REFUSED);
         cluster.awaitAllUp();
     }
 
