@@ -1,21 +1,21 @@
 package dev.muster.suites;
 
-import org.apache.pekko.actor.PoisonPill;
-import org.apache.pekko.actor.ActorRef;
-import java.time.Duration;
-import dev.muster.testkit.NodeSetup;
-import dev.muster.runtime.Node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
+import dev.muster.testkit.NodeSetup;
 import dev.muster.testkit.Release;
 import dev.muster.testkit.history.History;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.PoisonPill;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -107,9 +107,13 @@ class TooOldReleaseIT {
                     .actorSelection("/system/muster-hello")
                     .tell(PoisonPill.getInstance(), ActorRef.noSender()));
             ClusterNode admitted = cluster.start(old);
-            cluster.await("the old node has left", Cluster.PATIENCE, () -> !admitted.isAlive() || admitted.isTerminated());
+            cluster.await(
+                    "the old node has left", Cluster.PATIENCE, () -> !admitted.isAlive() || admitted.isTerminated());
             for (ClusterNode member : members) {
-                cluster.await("the old node is removed", Cluster.PATIENCE, () -> member.members().size() == 2);
+                cluster.await(
+                        "the old node is removed",
+                        Cluster.PATIENCE,
+                        () -> member.members().size() == 2);
             }
             load.awaitAcknowledged(cluster, 100);
 

@@ -49,7 +49,8 @@ class RedeliveredKeysTest {
     @Test
     void each_payment_counts_once_on_postgresql() {
         PostgresqlServer.unavailableReason().ifPresent(Assumptions::abort);
-        requireCountedOnce(Node.named("bank").postgresql(PostgresqlServer.shared().createDatabase()));
+        requireCountedOnce(
+                Node.named("bank").postgresql(PostgresqlServer.shared().createDatabase()));
     }
 
     @Test
@@ -57,7 +58,9 @@ class RedeliveredKeysTest {
     void each_payment_counts_once_on_cassandra() throws Exception {
         CassandraServer.findJavaIncompatibility().ifPresent(Assumptions::abort);
         requireCountedOnce(Node.named("bank")
-                .cassandra(CassandraServer.DATACENTER, SharedCassandraServer.findOrStart().address())
+                .cassandra(
+                        CassandraServer.DATACENTER,
+                        SharedCassandraServer.findOrStart().address())
                 .settings(Map.of(
                         "muster.persistence.cassandra.keyspace",
                         "keys_" + System.currentTimeMillis(),
@@ -66,11 +69,14 @@ class RedeliveredKeysTest {
     }
 
     private static void requireCountedOnce(Node.Builder store) {
-        Node.Builder bank = store.shards(4).entity(Account.class, Account::new, EntitySettings.defaults().withGroupCommit());
+        Node.Builder bank = store.shards(4)
+                .entity(Account.class, Account::new, EntitySettings.defaults().withGroupCommit());
         List<Long> firstReplies;
         try (Node node = bank.start()) {
             firstReplies = deliverAll(node);
-            assertThat(firstReplies).containsExactlyInAnyOrderElementsOf(LongStream.rangeClosed(1, PAYMENTS).boxed().toList());
+            assertThat(firstReplies)
+                    .containsExactlyInAnyOrderElementsOf(
+                            LongStream.rangeClosed(1, PAYMENTS).boxed().toList());
         }
 
         try (Node node = bank.start()) {
@@ -94,6 +100,9 @@ class RedeliveredKeysTest {
     }
 
     private static boolean hasArchive(Node node) {
-        return SystemStore.of(node.system()).loadSnapshot("Account#keys|a").join().isPresent();
+        return SystemStore.of(node.system())
+                .loadSnapshot("Account#keys|a")
+                .join()
+                .isPresent();
     }
 }

@@ -1,6 +1,5 @@
 package dev.muster.benchmarks;
 
-import dev.muster.benchmarks.lifecycle.KeyRetentionBenchmark;
 import dev.muster.benchmarks.activation.ActivationBenchmark;
 import dev.muster.benchmarks.api.ApiBenchmark;
 import dev.muster.benchmarks.balance.BalanceBenchmark;
@@ -16,6 +15,7 @@ import dev.muster.benchmarks.journal.HistoryReadBenchmark;
 import dev.muster.benchmarks.journal.RequestCountBenchmark;
 import dev.muster.benchmarks.kit.KitBenchmark;
 import dev.muster.benchmarks.lifecycle.HotEntityBenchmark;
+import dev.muster.benchmarks.lifecycle.KeyRetentionBenchmark;
 import dev.muster.benchmarks.lifecycle.LifecycleBenchmark;
 import dev.muster.benchmarks.limits.RateLimitBenchmark;
 import dev.muster.benchmarks.local.LocalMessagingBenchmark;

@@ -43,7 +43,6 @@ final class ArchiveBlobs {
         this.snapshotId = typeName + "#keys|" + entityId;
     }
 
-
     /** Makes the times of all further numbers later than this one. */
     void advanceTo(long millis) {
         lastMillis = Math.max(lastMillis, millis);

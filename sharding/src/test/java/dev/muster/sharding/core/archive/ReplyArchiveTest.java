@@ -1,8 +1,8 @@
 package dev.muster.sharding.core.archive;
 
-import dev.muster.membership.store.Journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.Snapshot;
 import dev.muster.membership.store.SnapshotRange;
 import dev.muster.sharding.core.delivery.ArchiveLookup;

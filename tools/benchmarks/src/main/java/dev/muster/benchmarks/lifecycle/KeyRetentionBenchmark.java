@@ -32,12 +32,14 @@ public final class KeyRetentionBenchmark {
                 "stores", new Defaults(String.join(",", LifecycleStore.NAMES), "sqlite"), LifecycleStore.NAMES);
         for (String name : stores) {
             if (LifecycleStore.unavailableReason(name).isPresent() && !options.has("stores")) {
-                sheet.addNote("skipped " + name + ": " + LifecycleStore.unavailableReason(name).get());
+                sheet.addNote("skipped " + name + ": "
+                        + LifecycleStore.unavailableReason(name).get());
                 continue;
             }
             Path directory = Files.createTempDirectory("muster-bench");
             try (LifecycleStore store = LifecycleStore.start(name, directory);
-                    BenchProcess node = BenchProcess.start(name, KeyRetentionNode.class, List.of(), NamedValues.empty())) {
+                    BenchProcess node =
+                            BenchProcess.start(name, KeyRetentionNode.class, List.of(), NamedValues.empty())) {
                 sheet.addNote(store.description());
                 sheet.reportProgress(name + ", storing the keys");
                 node.awaitReady();

@@ -1,9 +1,9 @@
 package dev.muster.benchmarks.lifecycle;
 
-import dev.muster.runtime.EntityContext;
 import dev.muster.benchmarks.process.ChildCommandServer;
 import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.benchmarks.store.BenchStore;
+import dev.muster.runtime.EntityContext;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityRef;
@@ -72,8 +72,7 @@ public final class KeyRetentionNode {
 
     private NamedValues start(NamedValues store) throws IOException, SQLException {
         // Group commit only shortens the filling, because a measured request is never queued.
-        EntitySettings settings =
-                EntitySettings.defaults().withGroupCommit().withPassivateAfter(Duration.ofDays(1));
+        EntitySettings settings = EntitySettings.defaults().withGroupCommit().withPassivateAfter(Duration.ofDays(1));
         node = BenchStore.configure(Node.named("bench"), store)
                 .entity(Account.class, () -> new Account(passivations::release), settings)
                 .start();
