@@ -68,6 +68,11 @@ record TestSources(List<Path> files) {
     }
 
     private Optional<ClassTree> findType(String name, List<ClassTree> scopes) {
+        int dot = name.indexOf('.');
+        if (dot > 0) {
+            return findType(name.substring(0, dot), scopes)
+                    .flatMap(outer -> findType(name.substring(dot + 1), List.of(outer)));
+        }
         Stream<ClassTree> members = scopes.stream()
                 .flatMap(scope -> scope.getMembers().stream())
                 .filter(ClassTree.class::isInstance)

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.muster.cassandra.CassandraServer;
 import dev.muster.cassandra.SharedCassandraServer;
 import dev.muster.runtime.upgrade.ReleasedStoresTest.WithContexts;
-import dev.muster.runtime.upgrade.ReleasedStoresTest.WithEntities;
 import dev.muster.runtime.upgrade.ReleasedStoresTest.WithErasures;
 import dev.muster.runtime.upgrade.ReleasedStoresTest.WithGraphs;
 import dev.muster.runtime.upgrade.ReleasedStoresTest.WithNotes;
@@ -28,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("slow")
 class ReleasedCassandraStoresTest {
     @Nested
-    class CassandraOf9d59e53 extends WithEntities {
+    class CassandraOf9d59e53 extends ReleasedStoresTest.WithEntities {
         @Override
         StoreDatabase open(Path directory) throws IOException, InterruptedException {
             return cassandra("9d59e53");

@@ -23,9 +23,4 @@ public record Reordering(double probability, long byNanos) {
             throw new IllegalArgumentException("byNanos must be at least 0 and below 2^60, was " + byNanos);
         }
     }
-
-    /**
-     * Declared here because the constants of {@link LinkFaults} depend on this class, and a dependency back would
-     * create a class initialization cycle.
-     */
 }
