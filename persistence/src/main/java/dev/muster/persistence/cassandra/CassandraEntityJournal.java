@@ -9,6 +9,7 @@ import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.index.EventIndex;
+import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.cassandra.index.IndexWriter;
 import dev.muster.persistence.cassandra.index.WriteClock;
 import dev.muster.persistence.health.JournalMetrics;
@@ -219,8 +220,14 @@ final class CassandraEntityJournal implements EntityJournal {
                     .addDuringWrite(writeClock, first, last, log.writeOrFail(timestamped))
                     .thenApply(entry -> true);
         }
+        CompletableFuture<IndexEntry> announced = new CompletableFuture<>();
         return log.writeOrFail(
-                timestamped, epoch -> services.indexWriter().indexBeforeWrite(writeClock, first, last, epoch));
+                        timestamped,
+                        epoch -> services.indexWriter()
+                                .indexBeforeWrite(writeClock, first, last, epoch)
+                                .thenAccept(announced::complete))
+                .thenCompose(stored -> services.indexWriter().reindexIfClosedDuringWrite(writeClock, announced.join()))
+                .thenApply(entry -> true);
     }
 
     /**

@@ -87,7 +87,9 @@ final class StateIndex {
             }
             WriteClock writeClock = new WriteClock(keyOf(persistenceId));
             return writer.indexBeforeWrite(writeClock, revision, revision, epoch)
-                    .thenCompose(entry -> write.get());
+                    .thenCompose(entry -> write.get().thenApply(stored -> entry))
+                    .thenCompose(
+                            entry -> afterWrite(persistenceId, writer.reindexIfClosedDuringWrite(writeClock, entry)));
         });
     }
 

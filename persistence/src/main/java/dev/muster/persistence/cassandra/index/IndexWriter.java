@@ -62,6 +62,15 @@ public final class IndexWriter {
                 0);
     }
 
+    /**
+     * Called after a write that was indexed in advance. If readers closed the entry's one-second bucket during the
+     * write, this adds the entry again under a later second, because a view that has started its scan
+     * meanwhile does not read the earlier one.
+     */
+    public CompletableFuture<IndexEntry> reindexIfClosedDuringWrite(WriteClock writeClock, IndexEntry announced) {
+        return reindexIfSecondClosed(writeClock, announced, 0);
+    }
+
     /** Indexes the events of an unfenced write in parallel with the write, and completes when both are done. */
     public CompletableFuture<IndexEntry> addDuringWrite(
             WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, CompletableFuture<Boolean> write) {

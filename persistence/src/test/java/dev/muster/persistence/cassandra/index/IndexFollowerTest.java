@@ -217,7 +217,7 @@ class IndexFollowerTest {
                     .thenCompose(entry -> run.index
                             .request(() -> entity.epoch == epoch && entity.storedMillis.add(millis))
                             .thenCompose(stored -> stored
-                                    ? completedFuture(entry)
+                                    ? indexWriter.reindexIfClosedDuringWrite(writeClock, entry)
                                     : CompletableFuture.failedFuture(new IllegalStateException("refused"))));
             var unused = written.thenAccept(stored -> {
                 entity.acknowledged = Math.max(entity.acknowledged, next);
@@ -227,7 +227,7 @@ class IndexFollowerTest {
         }
     }
 
-    /** Waits for an announced write until it is stored or its writer has lost the fence. */
+    /** Does not wait for announced writes, like a view that starts after the announcement, so it depends on the confirmation. */
     private static final class Reader {
         private final Run run;
         private final IndexFollower follower;
@@ -263,26 +263,14 @@ class IndexFollowerTest {
                 return;
             }
             IndexEntry events = told.get(index);
-            var unused = run.index
-                    .request(() -> countStoredUnlessPending(events))
-                    .thenAccept(stored -> {
-                        if (stored < 0) {
-                            read(told, index, then);
-                            return;
-                        }
-                        for (long event = events.firstSequenceNr();
-                                event <= Math.min(events.lastSequenceNr(), stored);
-                                event++) {
-                            give(event);
-                        }
-                        read(told, index + 1, then);
-                    });
-        }
-
-        /** Returns -1 while the announced write can still succeed. */
-        private int countStoredUnlessPending(IndexEntry entry) {
-            int stored = run.entity.storedMillis.size();
-            return stored < entry.firstSequenceNr() && entry.isAnnouncedUnderEpoch(run.entity.epoch) ? -1 : stored;
+            var unused = run.index.request(() -> run.entity.storedMillis.size()).thenAccept(stored -> {
+                for (long event = events.firstSequenceNr();
+                        event <= Math.min(events.lastSequenceNr(), stored);
+                        event++) {
+                    give(event);
+                }
+                read(told, index + 1, then);
+            });
         }
 
         private void give(long event) {
