@@ -10,6 +10,7 @@ import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.NodeSetup;
 import dev.muster.testkit.Release;
 import dev.muster.testkit.history.History;
+import dev.muster.testkit.process.StartException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -106,9 +107,15 @@ class TooOldReleaseIT {
                     .classicSystem()
                     .actorSelection("/system/muster-hello")
                     .tell(PoisonPill.getInstance(), ActorRef.noSender()));
-            ClusterNode admitted = cluster.start(old);
-            cluster.await(
-                    "the old node has left", Cluster.PATIENCE, () -> !admitted.isAlive() || admitted.isTerminated());
+            try {
+                ClusterNode admitted = cluster.start(old);
+                cluster.await(
+                        "the old node has left",
+                        Cluster.PATIENCE,
+                        () -> !admitted.isAlive() || admitted.isTerminated());
+            } catch (StartException leftWhileStarting) {
+                assertThat(leftWhileStarting).hasMessageContaining("stopped during startup");
+            }
             for (ClusterNode member : members) {
                 cluster.await(
                         "the old node is removed",

@@ -146,8 +146,9 @@ final class StoreAccessActor extends AbstractActorWithTimers {
 
     private void reportReadiness() {
         if (unmetConditionCount > 0) {
+            gateReportCount++;
             broadcast(StoreAccessReport.unready(
-                    ClusterSharding.get(getContext().getSystem()).getShardTypeNames(), ++gateReportCount));
+                    ClusterSharding.get(getContext().getSystem()).getShardTypeNames()));
         } else if (gateReportCount > 0) {
             broadcast(StoreAccessReport.REACHED);
         }

@@ -20,13 +20,10 @@ public record StoreAccessReport(List<String> blockedTypes) implements Envelope, 
         blockedTypes = List.copyOf(blockedTypes);
     }
 
-    /**
-     * Returns the report of a host that has not been ready yet. Each has another number,
-     * because equal reports would add up to an evacuation there.
-     */
-    static StoreAccessReport unready(Collection<String> hostedTypes, long number) {
+    /** Returns the report of a host that has not been ready yet. */
+    static StoreAccessReport unready(Collection<String> hostedTypes) {
         List<String> names = new ArrayList<>(hostedTypes);
-        names.add(UNREADY_MARK + number);
+        names.add(UNREADY_MARK);
         return new StoreAccessReport(names);
     }
 
