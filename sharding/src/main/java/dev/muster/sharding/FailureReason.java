@@ -15,7 +15,7 @@ public enum FailureReason {
      * {@link RequestRejected}.
      */
     KEY_FROM_THE_FUTURE,
-    /** The idempotency key is older than the stored replies. The exception is a {@link RequestForgotten}. */
+    /** The request may have run, but its reply is no longer stored. The exception is a {@link RequestForgotten}. */
     KEY_EXPIRED,
     /** A queue was full. The exception is an {@link Overloaded}. */
     OVERLOADED,

@@ -258,6 +258,41 @@ class KeyRetentionTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
+    void a_damaged_archive_works_again_once_it_is_restored(Kind<?> kind) {
+        addKeys(kind, 0, MANY);
+        kit.restart();
+        List<Snapshot> backup = archiveOf(kind);
+        backup.forEach(
+                blob -> blobsOf(kind).saveSnapshot(blob.withState(new byte[40])).join());
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "new", kit.now()));
+        kind.add(kit);
+
+        backup.forEach(blob -> blobsOf(kind).saveSnapshot(blob).join());
+        kit.restart();
+
+        assertRepliesAreKept(kind, 0, MANY);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void marked_keys_pass_a_damaged_archive_and_others_stay_refused(Kind<?> kind) {
+        addKeys(kind, 0, MANY);
+        kit.restart();
+        archiveOf(kind)
+                .forEach(blob ->
+                        blobsOf(kind).saveSnapshot(blob.withState(new byte[40])).join());
+
+        for (int number = 0; number < MANY; number++) {
+            kit.advance(Duration.ofSeconds(1));
+            assertThat(kind.addOnce(kit, markedKey(number), kit.now())).isEqualTo(MANY + number + 1);
+        }
+        kit.restart();
+
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "key-0", kit.now()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
     void redelivered_batches_count_once_under_faults(Kind<?> kind) {
         ClusterKit.explore(Seeds.share(50), KeyRetentionTest::application, faulty -> {
             faulty.injectFaults(

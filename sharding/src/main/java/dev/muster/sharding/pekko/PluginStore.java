@@ -22,11 +22,13 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.pattern.Patterns;
 import org.apache.pekko.persistence.DeleteMessagesFailure;
+import org.apache.pekko.persistence.DeleteSnapshotFailure;
 import org.apache.pekko.persistence.DeleteSnapshotsFailure;
 import org.apache.pekko.persistence.JournalProtocol;
 import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SaveSnapshotFailure;
+import org.apache.pekko.persistence.SnapshotMetadata;
 import org.apache.pekko.persistence.SnapshotProtocol;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
@@ -78,7 +80,12 @@ public final class PluginStore implements Store {
 
     @Override
     public CompletableFuture<?> deleteSnapshots(String snapshotId, SnapshotRange range) {
-        return askSnapshotPlugin(new SnapshotProtocol.DeleteSnapshots(snapshotId, PluginValues.toCriteria(range)));
+        // Some plugins, such as pekko-persistence-jdbc, ignore the lower bounds of a range.
+        return askSnapshotPlugin(
+                range.minSequenceNr() == range.maxSequenceNr()
+                        ? new SnapshotProtocol.DeleteSnapshot(
+                                new SnapshotMetadata(snapshotId, range.maxSequenceNr(), 0))
+                        : new SnapshotProtocol.DeleteSnapshots(snapshotId, PluginValues.toCriteria(range)));
     }
 
     /** The fence carries only the revision. A plugin that has fences holds them itself. */
@@ -149,6 +156,8 @@ public final class PluginStore implements Store {
         } else if (reply instanceof SaveSnapshotFailure failed) {
             return CompletableFuture.failedFuture(failed.cause());
         } else if (reply instanceof DeleteSnapshotsFailure failed) {
+            return CompletableFuture.failedFuture(failed.cause());
+        } else if (reply instanceof DeleteSnapshotFailure failed) {
             return CompletableFuture.failedFuture(failed.cause());
         } else if (reply instanceof DeleteMessagesFailure failed) {
             return CompletableFuture.failedFuture(failed.cause());

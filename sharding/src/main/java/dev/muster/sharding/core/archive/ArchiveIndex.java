@@ -32,7 +32,7 @@ record ArchiveIndex(List<IndexBlock> blocks) {
     /** Returns the blocks whose replies are all older than a time. */
     ArchiveIndex expiredAt(long cutoffMillis) {
         return new ArchiveIndex(blocks.stream()
-                .takeWhile(block -> BlobNumbers.millisOf(block.number()) < cutoffMillis)
+                .takeWhile(block -> block.isOlderThan(cutoffMillis))
                 .toList());
     }
 
@@ -43,7 +43,7 @@ record ArchiveIndex(List<IndexBlock> blocks) {
     int countKeysSince(long cutoffMillis) {
         int count = 0;
         for (IndexBlock block : blocks) {
-            count += BlobNumbers.millisOf(block.number()) < cutoffMillis ? 0 : block.keyCount();
+            count += block.isOlderThan(cutoffMillis) ? 0 : block.keyCount();
         }
         return count;
     }

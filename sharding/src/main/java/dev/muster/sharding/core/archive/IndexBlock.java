@@ -14,7 +14,7 @@ import java.util.List;
 @Pure
 final class IndexBlock {
     static final int MAX_KEYS = 8192;
-    static final IndexBlock EMPTY = new IndexBlock(0, Long.MIN_VALUE, new long[0], new long[0]);
+    static final IndexBlock EMPTY = new IndexBlock(0, Long.MIN_VALUE, Long.MIN_VALUE, new long[0], new long[0]);
 
     private static final int VERSION = 1;
     private static final long POSITION_MASK = 0xFFFF;
@@ -22,6 +22,7 @@ final class IndexBlock {
 
     private final long number;
     private final long latestFirstTriedMillis;
+    private final long latestRepliedAtMillis;
     private final long[] segments;
     private final long[] keys;
 
@@ -29,11 +30,13 @@ final class IndexBlock {
     record Stored(IndexBlock block, List<Long> earlierBlocks) {}
 
     /** The blob of a segment, and what the index needs of its keys. */
-    record SegmentKeys(long number, List<Long> hashes, long latestFirstTriedMillis) {}
+    record SegmentKeys(long number, List<Long> hashes, long latestFirstTriedMillis, long latestRepliedAtMillis) {}
 
-    private IndexBlock(long number, long latestFirstTriedMillis, long[] segments, long[] keys) {
+    private IndexBlock(
+            long number, long latestFirstTriedMillis, long latestRepliedAtMillis, long[] segments, long[] keys) {
         this.number = number;
         this.latestFirstTriedMillis = latestFirstTriedMillis;
+        this.latestRepliedAtMillis = latestRepliedAtMillis;
         this.segments = segments;
         this.keys = keys;
     }
@@ -51,6 +54,10 @@ final class IndexBlock {
         return latestFirstTriedMillis;
     }
 
+    boolean isOlderThan(long cutoffMillis) {
+        return latestRepliedAtMillis < cutoffMillis;
+    }
+
     int keyCount() {
         return keys.length;
     }
@@ -61,7 +68,8 @@ final class IndexBlock {
                 added.stream().mapToInt(segment -> segment.hashes().size()).sum();
         long[] allSegments = Arrays.copyOf(segments, segments.length + added.size());
         long[] newKeys = new long[addedKeys];
-        long latestMillis = latestFirstTriedMillis;
+        long firstTriedMillis = latestFirstTriedMillis;
+        long repliedAtMillis = latestRepliedAtMillis;
         int position = segments.length;
         int count = 0;
         for (SegmentKeys segment : added) {
@@ -69,10 +77,11 @@ final class IndexBlock {
                 newKeys[count++] = (hash & ~POSITION_MASK) | position;
             }
             allSegments[position++] = segment.number();
-            latestMillis = Math.max(latestMillis, segment.latestFirstTriedMillis());
+            firstTriedMillis = Math.max(firstTriedMillis, segment.latestFirstTriedMillis());
+            repliedAtMillis = Math.max(repliedAtMillis, segment.latestRepliedAtMillis());
         }
         Arrays.sort(newKeys);
-        return new IndexBlock(newNumber, latestMillis, allSegments, merge(keys, newKeys));
+        return new IndexBlock(newNumber, firstTriedMillis, repliedAtMillis, allSegments, merge(keys, newKeys));
     }
 
     private static long[] merge(long[] left, long[] right) {
@@ -98,6 +107,7 @@ final class IndexBlock {
         FrameWriter out = new FrameWriter(VERSION).writeVarint(earlierBlocks.size());
         earlierBlocks.forEach(out::writeFixed64);
         return out.writeZigzag(latestFirstTriedMillis)
+                .writeZigzag(latestRepliedAtMillis)
                 .writeBytes(toBytes(segments))
                 .writeBytes(toBytes(keys))
                 .toBytes();
@@ -106,7 +116,8 @@ final class IndexBlock {
     static Stored decode(long number, byte[] bytes) {
         FrameReader in = new FrameReader(bytes, VERSION);
         List<Long> earlierBlocks = in.readList(MAX_EARLIER_BLOCKS, Long.BYTES, FrameReader::readFixed64);
-        return new Stored(new IndexBlock(number, in.readZigzag(), readLongs(in), readLongs(in)), earlierBlocks);
+        return new Stored(
+                new IndexBlock(number, in.readZigzag(), in.readZigzag(), readLongs(in), readLongs(in)), earlierBlocks);
     }
 
     private static byte[] toBytes(long[] values) {

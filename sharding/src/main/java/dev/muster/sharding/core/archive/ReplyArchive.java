@@ -72,6 +72,10 @@ public final class ReplyArchive {
     private @Nullable Search lastSearch;
     private @Nullable Waiter waiter;
     private boolean isBusy;
+
+    /** Whether a block of the index is lost. The next instance looks for it again. */
+    private boolean isIndexDamaged;
+
     private boolean isDiscarded;
 
     private record Search(String key, List<Long> segments) {}
@@ -106,13 +110,20 @@ public final class ReplyArchive {
         return replies.find(key) != null || (!replies.isBackedUp() && canLookUp(key));
     }
 
+    private boolean hasExpired(ArchiveHead head) {
+        return BlobNumbers.millisOf(head.number()) < cutoffMillis();
+    }
+
     private boolean canLookUp(IdempotencyKey key) {
-        return key.isMarked() || (index != null && segments.keySet().containsAll(findSegments(key)));
+        return key.isMarked()
+                || (isIndexDamaged && !hasExpired(Objects.requireNonNull(committed)))
+                || (index != null && segments.keySet().containsAll(findSegments(key)));
     }
 
     /** Reads or writes until a request {@linkplain #isReady is ready}. One callback runs, in a later step. */
     public void prepare(IdempotencyKey key, Runnable onReady, Consumer<Throwable> onFailure) {
         waiter = new Waiter(key, () -> activation.execute(onReady), onFailure);
+        replies.removeExpired(platform.currentTimeMillis()); // That may leave nothing to wait for.
         advance();
     }
 
@@ -120,6 +131,9 @@ public final class ReplyArchive {
     public ArchiveLookup find(IdempotencyKey key) {
         if (key.isMarked() || replies.find(key) != null) {
             return ArchiveLookup.NEW_KEY;
+        }
+        if (isIndexDamaged) {
+            return ArchiveLookup.FORGOTTEN;
         }
         long cutoffMillis = cutoffMillis();
         ArchiveLookup result = ArchiveLookup.NEW_KEY;
@@ -172,15 +186,22 @@ public final class ReplyArchive {
 
     private void advance() {
         boolean mayChange = !isBusy && replies.proposal() == null && Objects.equals(replies.head(), committed);
-        if (mayChange && committed != null && BlobNumbers.millisOf(committed.number()) < cutoffMillis()) {
+        if (mayChange && committed != null && hasExpired(committed)) {
             proposeRemoval(committed.latestFirstTriedMillis() + 1);
+            mayChange = false;
+        } else if (mayChange && committed != null && isIndexDamaged && replies.isBackedUp()) {
+            // Marked keys need room, so the refusal of all others is stored in place of the archive.
+            proposeRemoval(Math.max(
+                    committed.latestFirstTriedMillis() + 1,
+                    BlobNumbers.millisOf(committed.number())
+                            + replies.retention().maxAge().toMillis()));
             mayChange = false;
         }
         if (waiter != null && isReady(waiter.key())) {
             waiter.onReady().run();
             waiter = null;
         }
-        boolean mustArchive = mayChange && replies.needsArchiving();
+        boolean mustArchive = mayChange && !isIndexDamaged && replies.needsArchiving();
         if (isBusy || (waiter == null && !mustArchive)) {
             return;
         }
@@ -195,15 +216,15 @@ public final class ReplyArchive {
 
     private void proposeRemoval(long lostBeforeMillis) {
         replies.propose(RepliesArchived.of(lostBeforeMillis, null, null));
+        isIndexDamaged = false;
         cipher = new ArchiveCipher(platform.newSecret());
         setIndex(ArchiveIndex.EMPTY);
     }
 
     private void readIndex(ArchiveHead head) {
         readBlocks(
-                head,
                 List.of(head.number()),
-                newest -> readBlocks(head, newest.get(0).earlierBlocks(), earlier -> {
+                newest -> readBlocks(newest.get(0).earlierBlocks(), earlier -> {
                     List<IndexBlock> all = new ArrayList<>();
                     earlier.forEach(stored -> all.add(stored.block()));
                     all.add(newest.get(0).block());
@@ -212,18 +233,15 @@ public final class ReplyArchive {
     }
 
     /** Without its index, the archive could have any key. All are then refused until it would have expired. */
-    private void readBlocks(ArchiveHead head, List<Long> numbers, Consumer<List<IndexBlock.Stored>> next) {
+    private void readBlocks(List<Long> numbers, Consumer<List<IndexBlock.Stored>> next) {
         run(() -> blobs.load(numbers), loaded -> {
             try {
                 next.accept(numbers.stream()
                         .map(number -> IndexBlock.decode(number, loaded.decrypt(number, cipher)))
                         .toList());
             } catch (DamagedArchiveException damaged) {
-                logDamage(damaged);
-                proposeRemoval(Math.max(
-                        head.latestFirstTriedMillis() + 1,
-                        BlobNumbers.millisOf(head.number())
-                                + replies.retention().maxAge().toMillis()));
+                logDamage(damaged, "Every unmarked key that it does not have in memory fails");
+                isIndexDamaged = true;
             }
         });
     }
@@ -235,7 +253,7 @@ public final class ReplyArchive {
                 try {
                     read.put(number, Segments.decode(loaded.decrypt(number, cipher)));
                 } catch (DamagedArchiveException damaged) {
-                    logDamage(damaged);
+                    logDamage(damaged, "Their keys fail");
                     read.put(number, Map.of());
                 }
             }
@@ -243,13 +261,14 @@ public final class ReplyArchive {
         });
     }
 
-    private void logDamage(DamagedArchiveException damaged) {
+    private void logDamage(DamagedArchiveException damaged, String consequence) {
         LOG.error(
-                "The snapshot store has lost archived replies of {} [{}]: {}. Requests that may have run fail with"
-                        + " RequestForgotten until those replies would have expired",
+                "The snapshot store has lost archived replies of {} [{}]: {}. {} with RequestForgotten until they are"
+                        + " restored or older than muster.once.remember",
                 entity.type(),
                 entity.id(),
-                damaged.getMessage());
+                damaged.getMessage(),
+                consequence);
     }
 
     private void archiveOldestReplies() {
@@ -265,6 +284,10 @@ public final class ReplyArchive {
                     segment.stream().map(reply -> cipher.hash(reply.key())).toList(),
                     segment.stream()
                             .mapToLong(reply -> reply.key().firstTriedMillis())
+                            .max()
+                            .orElseThrow(),
+                    segment.stream()
+                            .mapToLong(StoredReply::repliedAtMillis)
                             .max()
                             .orElseThrow()));
         }

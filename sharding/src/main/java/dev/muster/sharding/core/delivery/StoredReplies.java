@@ -127,7 +127,7 @@ public final class StoredReplies {
     }
 
     /** Drops the replies whose retention time has passed. */
-    void removeExpired(long nowMillis) {
+    public void removeExpired(long nowMillis) {
         long cutoffMillis = nowMillis - retention.maxAge().toMillis();
         while (size() > 0 && oldestReply().repliedAtMillis() < cutoffMillis) {
             forget(oldestReply());

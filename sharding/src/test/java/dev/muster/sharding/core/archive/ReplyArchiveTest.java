@@ -140,6 +140,16 @@ class ReplyArchiveTest {
     }
 
     @Test
+    void replies_that_cannot_be_archived_stop_blocking_when_they_expire() {
+        blobs.isDown = true;
+        addKeys(700, Duration.ZERO);
+
+        nowMillis += Duration.ofMinutes(61).toMillis();
+
+        assertThat(find(key(-1))).isEqualTo(ArchiveLookup.NEW_KEY);
+    }
+
+    @Test
     void a_huge_reply_is_dropped_but_its_key_is_kept() {
         commit(List.of(new StoredReply(key(-1), "Add", nowMillis, EncodedReply.success(new Cbor(new byte[2 << 20])))));
         addKeys(500, Duration.ZERO);

@@ -6,12 +6,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.membership.store.RejectedWriteException;
+import dev.muster.membership.store.Snapshot;
+import dev.muster.membership.store.SnapshotRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.dispatch.Futures;
 import org.apache.pekko.persistence.AtomicWrite;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.SnapshotMetadata;
+import org.apache.pekko.persistence.SnapshotSelectionCriteria;
 import org.apache.pekko.persistence.journal.inmem.InmemJournal;
+import org.apache.pekko.persistence.snapshot.japi.SnapshotStore;
 import org.apache.pekko.testkit.javadsl.TestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -27,11 +37,14 @@ import scala.util.Try;
 class PluginStoreTest {
     private static final ActorSystem SYSTEM = ActorSystem.create(
             "plain",
-            ConfigFactory.parseString("""
+            ConfigFactory.parseString(
+                            """
                     pekko.actor.provider = local
                     pekko.persistence.journal.plugin = pekko.persistence.journal.inmem
                     pekko.persistence.journal.inmem.class = "%s"
-                    """.formatted(SingleEventJournal.class.getName()))
+                    pekko.persistence.snapshot-store.plugin = prefix-deleting
+                    prefix-deleting.class = "%s"
+                    """.formatted(SingleEventJournal.class.getName(), PrefixDeletingSnapshots.class.getName()))
                     .withFallback(ConfigFactory.defaultReference()));
 
     /** Rejects an atomic write of several events, as Pekko's plugin contract allows. */
@@ -49,6 +62,47 @@ class PluginStoreTest {
             return Futures.successful(
                     CollectionConverters.asScala(List.of(rejection)).toList());
         }
+    }
+
+    /** Ignores the lower bound of a deleted range, as pekko-persistence-jdbc does. */
+    public static final class PrefixDeletingSnapshots extends SnapshotStore {
+        private final NavigableMap<Long, SelectedSnapshot> snapshots = new TreeMap<>();
+
+        @Override
+        public Future<Optional<SelectedSnapshot>> doLoadAsync(String id, SnapshotSelectionCriteria criteria) {
+            return Futures.successful(Optional.ofNullable(snapshots.floorEntry(criteria.maxSequenceNr()))
+                    .map(Map.Entry::getValue));
+        }
+
+        @Override
+        public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object snapshot) {
+            snapshots.put(metadata.sequenceNr(), SelectedSnapshot.create(metadata, snapshot));
+            return Futures.successful(null);
+        }
+
+        @Override
+        public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
+            snapshots.remove(metadata.sequenceNr());
+            return Futures.successful(null);
+        }
+
+        @Override
+        public Future<Void> doDeleteAsync(String id, SnapshotSelectionCriteria criteria) {
+            snapshots.headMap(criteria.maxSequenceNr(), true).clear();
+            return Futures.successful(null);
+        }
+    }
+
+    @Test
+    void deleting_one_snapshot_keeps_the_earlier_ones() {
+        SystemStore store = SystemStore.of(SYSTEM);
+        store.saveSnapshot(new Snapshot("blobs", 1, 0, "first", null)).join();
+        store.saveSnapshot(new Snapshot("blobs", 2, 0, "second", null)).join();
+
+        store.deleteSnapshots("blobs", new SnapshotRange(2, 2, 0, Long.MAX_VALUE))
+                .join();
+
+        assertThat(store.loadSnapshot("blobs").join()).map(Snapshot::state).hasValue("first");
     }
 
     @AfterAll
