@@ -12,6 +12,7 @@ import dev.muster.crdt.handover.HandOverSetup;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.ExpiringPrefixes;
 import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.HeldStage;
 import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.crdt.metrics.CrdtMetrics;
 import dev.muster.crdt.metrics.HandOverMetrics;
@@ -30,6 +31,7 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.Internal;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.threads.ContextualFuture;
+import dev.muster.membership.threads.HeldEffects;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.ScheduledTask;
 import java.time.Duration;
@@ -418,7 +420,12 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
                     "Cannot flush at level STORED because this node has no durable keys. Set them "
                             + "with Node.Builder.durableKeys or muster.durable-keys.");
         }
-        return sendRequest(promise -> new ReplicatorActor.Flush(level, timeout, promise), timeout);
+        return HeldStage.after(
+                HeldEffects.ifAny(),
+                handleContext,
+                "flush(...)",
+                timeout,
+                () -> sendRequest(promise -> new ReplicatorActor.Flush(level, timeout, promise), timeout));
     }
 
     /**

@@ -26,7 +26,7 @@ final class KeyListing {
         String first = Collections.max(List.of(prefix, nameAfter(after)));
         NavigableSet<String> page = new TreeSet<>();
         for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
-            Shard shard = store.shard(shardNumber);
+            Shard shard = store.visibleShard(shardNumber);
             for (String name = findNext(shard, kind, prefix, first);
                     name != null && (page.size() < limit || name.compareTo(page.last()) < 0);
                     name = findNext(shard, kind, prefix, nameAfter(name))) {

@@ -3,7 +3,9 @@ package dev.muster.crdt;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.HeldStage;
 import dev.muster.crdt.simulation.SimulatedReplica;
+import dev.muster.membership.threads.HeldEffects;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -47,7 +49,8 @@ record SimulatedData(SimulatedReplica replica) implements ReplicatedData, StoreB
 
     @Override
     public CompletionStage<Void> flush(Level level, Duration timeout) {
-        return replica.flush(level, timeout);
+        return HeldStage.after(
+                HeldEffects.ifAny(), handleContext(), "flush(...)", timeout, () -> replica.flush(level, timeout));
     }
 
     @Override

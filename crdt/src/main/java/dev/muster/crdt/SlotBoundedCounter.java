@@ -3,8 +3,11 @@ package dev.muster.crdt;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.HeldStage;
+import dev.muster.crdt.keyspace.HeldWrites;
 import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.membership.threads.ContextualFuture;
+import dev.muster.membership.threads.HeldEffects;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
@@ -26,6 +29,17 @@ record SlotBoundedCounter(KeySlot slot, CrdtStore store, HandleContext handleCon
 
     @Override
     public CompletionStage<Boolean> take(long amount, Duration timeout) {
+        HeldWrites held = HeldWrites.forNewWrite(store);
+        if (held != null) {
+            held.preview(
+                    slot.shardNumber(),
+                    shard -> BoundedCounter.in(shard, slot.key()).removed(store.replica(), amount));
+        }
+        return HeldStage.after(
+                HeldEffects.ifAny(), handleContext, "take(...)", timeout, () -> takeNow(amount, timeout));
+    }
+
+    private CompletionStage<Boolean> takeNow(long amount, Duration timeout) {
         boolean[] isTaken = {false};
         store.update(slot.shardNumber(), shard -> {
             Delta delta = BoundedCounter.in(shard, slot.key()).removed(store.replica(), amount);
@@ -59,6 +73,6 @@ record SlotBoundedCounter(KeySlot slot, CrdtStore store, HandleContext handleCon
     }
 
     private BoundedCounter currentCounter() {
-        return BoundedCounter.in(store.shard(slot.shardNumber()), slot.key());
+        return BoundedCounter.in(store.visibleShard(slot.shardNumber()), slot.key());
     }
 }

@@ -67,7 +67,7 @@ record SlotEntries<V>(
     @Override
     public SortedMap<String, V> values() {
         store.flushCounters();
-        Shard shard = store.shard(slot.shardNumber());
+        Shard shard = store.visibleShard(slot.shardNumber());
         String prefix = slot.key().name() + Key.DIVIDER;
         SortedMap<String, V> values = new TreeMap<>();
         shard.forEachKeyFrom(new Key(prefix, Key.Type.COUNTER), writes -> {

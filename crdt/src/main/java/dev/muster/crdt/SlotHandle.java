@@ -3,8 +3,10 @@ package dev.muster.crdt;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.ExpiringPrefixes;
 import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.HeldStage;
 import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.membership.Subscription;
+import dev.muster.membership.threads.HeldEffects;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -50,9 +52,12 @@ interface SlotHandle<V> extends Replicated<V>, Deletable {
 
     @Override
     default CompletionStage<V> read(Level level, Duration timeout) {
-        return handleContext()
-                .replication()
-                .syncShard(slot().shardNumber(), level, timeout)
+        return HeldStage.after(
+                        HeldEffects.ifAny(),
+                        handleContext(),
+                        "read(...)",
+                        timeout,
+                        () -> handleContext().replication().syncShard(slot().shardNumber(), level, timeout))
                 .thenApply(reached -> currentValue());
     }
 

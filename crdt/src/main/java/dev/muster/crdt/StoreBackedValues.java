@@ -119,7 +119,7 @@ interface StoreBackedValues extends Values {
             implements CounterHandle, SlotNumberHandle {
         @Override
         public void add(long amount) {
-            slot.add(amount);
+            store.addToCounter(slot, amount);
         }
 
         @Override
@@ -129,7 +129,7 @@ interface StoreBackedValues extends Values {
 
         @Override
         public long value() {
-            return slot.value();
+            return store.visibleValue(slot);
         }
     }
 
@@ -141,12 +141,12 @@ interface StoreBackedValues extends Values {
             if (amount < 0) {
                 throw new IllegalArgumentException("amount must not be negative, was " + amount);
             }
-            slot.add(amount);
+            store.addToCounter(slot, amount);
         }
 
         @Override
         public long value() {
-            return slot.value();
+            return store.visibleValue(slot);
         }
     }
 
@@ -201,7 +201,7 @@ interface StoreBackedValues extends Values {
         }
 
         private ElementSet currentSet() {
-            return setIn(store.shard(slot.shardNumber()));
+            return setIn(store.visibleShard(slot.shardNumber()));
         }
 
         private ElementSet setIn(Shard shard) {
@@ -240,7 +240,7 @@ interface StoreBackedValues extends Values {
 
         @Override
         public Optional<T> value() {
-            return LWWRegister.in(store.shard(slot.shardNumber()), slot.key())
+            return LWWRegister.in(store.visibleShard(slot.shardNumber()), slot.key())
                     .value()
                     .map(bytes -> HandleContext.decode(key(), element, bytes));
         }
@@ -269,7 +269,7 @@ interface StoreBackedValues extends Values {
 
         @Override
         public Set<T> values() {
-            MVRegister register = MVRegister.in(store.shard(slot.shardNumber()), slot.key());
+            MVRegister register = MVRegister.in(store.visibleShard(slot.shardNumber()), slot.key());
             return HandleContext.decodeAll(key(), element, register::forEach);
         }
 
@@ -299,7 +299,7 @@ interface StoreBackedValues extends Values {
 
         @Override
         public boolean isEnabled() {
-            return flagIn(store.shard(slot.shardNumber())).isEnabled();
+            return flagIn(store.visibleShard(slot.shardNumber())).isEnabled();
         }
 
         @Override
@@ -373,7 +373,7 @@ interface StoreBackedValues extends Values {
         }
 
         private AWMap currentMap() {
-            return new AWMap(store.shard(slot.shardNumber()), slot.key());
+            return new AWMap(store.visibleShard(slot.shardNumber()), slot.key());
         }
     }
 }

@@ -97,11 +97,11 @@ public final class EntityContext<E extends Entity<E>> {
     /**
      * Returns the replicated data and presence of the entity's node, which has received them before it hosts entities.
      *
-     * <p>A write to them takes effect at once, even if the handler then fails or has to be repeated. To write only after
-     * the entity's own write has committed, do it in {@link dev.muster.sharding.Persisted#thenRun}.
+     * <p>A handler's writes to them take effect after its own write has committed, and not at all if it fails. The handler
+     * itself reads them at once. Writes in {@code thenRun}, in {@code onActivate} and on other threads are not held.
      */
     public ReplicatedData replicated() {
-        behavior.sideEffects().markReplicatedDataUsed();
+
         return reach("replicated()").replicated();
     }
 

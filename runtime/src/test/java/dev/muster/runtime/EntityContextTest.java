@@ -260,7 +260,7 @@ class EntityContextTest {
             app.injectFaults(InjectedFault.LOST_REQUEST, InjectedFault.DELAY, InjectedFault.PAUSE);
             List<CompletionStage<Void>> visits = new ArrayList<>();
             for (int index = 0; index < 12; index++) {
-                visits.add(app.entity(Room.class, "r" + index).once("visit").ask(new Room.Do("visit")));
+                visits.add(app.entity(Room.class, "r" + index).ask(new Room.Do("visit")));
             }
             app.advance(Duration.ofMinutes(1));
             app.settle();

@@ -166,7 +166,7 @@ public final class WorkflowStep<P, R> {
     /**
      * Sets whether a branch that has succeeded and has no compensation runs again when a failure transition leads back
      * to its step. Call this on a branch, or on a {@link Workflow#parallel} step for all its branches. By default it is
-     * left out, unless the way back may have changed its request or begun another round of a loop.
+     * left out, and the workflow is stuck if the way back may have changed its request or begun another round of a loop.
      *
      * @param repeats true for a lookup that each try needs. False for an effect such as a payment, which is then left
      *     out until the step succeeds, even in the next round of a loop

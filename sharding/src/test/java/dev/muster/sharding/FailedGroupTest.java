@@ -183,7 +183,7 @@ class FailedGroupTest {
     }
 
     @Test
-    void a_read_is_told_that_nothing_was_done() {
+    void a_read_is_told_that_its_handler_has_run() {
         failNextAppend(false);
 
         account.ask(new Account.Change(1));
@@ -191,7 +191,10 @@ class FailedGroupTest {
         account.ask(new Account.Change(10));
         app.advance(Duration.ofSeconds(20));
 
-        assertThat(failureOf(balance)).isInstanceOf(EntityFailed.class).hasMessageContaining("nothing was done");
+        assertThat(failureOf(balance))
+                .isInstanceOf(EntityFailed.class)
+                .hasMessageContaining("its handler has run")
+                .hasMessageNotContaining("nothing was done");
     }
 
     /**

@@ -80,6 +80,6 @@ class RemoteBacklogTest {
 
         assertThatExceptionOfType(NotOwner.class)
                 .isThrownBy(() -> EntityException.joinAndUnwrap(entity.ask(new Erase(), Duration.ofSeconds(2))))
-                .withMessageContainingAll("its outbox has 1 unanswered messages", "nothing was done");
+                .withMessageContainingAll("its outbox has 1 unanswered messages", "nothing was stored");
     }
 }

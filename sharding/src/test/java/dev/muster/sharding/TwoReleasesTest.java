@@ -180,7 +180,7 @@ class TwoReleasesTest {
                                 .isInstanceOf(NotOwner.class)
                                 .withMessageMatching(
                                         "Till \\[t] cannot do this yet: Till has no request \\[Refund]; probably a new release is being rolled out; "
-                                                + "nothing was done\\. The request was sent \\d+ times in \\d+ ms; retry later"));
+                                                + "nothing was stored\\. The request was sent \\d+ times in \\d+ ms; retry later"));
 
         patiently().until(() -> {
             till.tell(new NewTill.Refund(2));

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -43,12 +44,13 @@ class WorkflowRetriesTest {
         return CompletableFuture.completedFuture(name);
     }
 
-    private Harness payroll(String afterFailure) {
+    private Harness payroll(String afterFailure, AtomicReference<Optional<Boolean>> repeats) {
         return new Harness(w -> {
             w.step("month", plan -> w.pause(Duration.ofHours(10)));
             w.idle("load");
-            w.forEach("pay", plan -> List.of("ann", "cy"), name -> name, (plan, name) -> w.call(key -> pay(name)))
-                    .onRefused("later");
+            ForEachStep<Plan, String, String> step = w.forEach(
+                    "pay", plan -> List.of("ann", "cy"), name -> name, (plan, name) -> w.call(key -> pay(name)));
+            repeats.get().ifPresent(step.onRefused("later")::repeatOnRetry);
             w.idle("report").next("month");
             w.<Void>step("later", plan -> w.pause(ofSeconds(1)))
                     .keep((plan, none) -> plan.plus("!"))
@@ -57,9 +59,9 @@ class WorkflowRetriesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"pay, ann cy ann cy", "load, ann cy ann cy", "report, ann ann cy", "month, ann ann cy"})
-    void an_item_without_compensation_takes_effect_once_in_each_round(String afterFailure, String expected) {
-        Harness flow = payroll(afterFailure);
+    @CsvSource({"pay, ann cy ann cy", "load, ann cy ann cy", "report, ann", "month, ann"})
+    void an_item_without_compensation_takes_effect_at_most_once_in_each_round(String afterFailure, String expected) {
+        Harness flow = payroll(afterFailure, new AtomicReference<>(Optional.empty()));
 
         flow.advanceHours(21);
 
@@ -67,7 +69,24 @@ class WorkflowRetriesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({", ann ann cy", "true, ann ann cy", "false, ann cy"})
+    @CsvSource({"true, ann ann cy", "false, ann cy"})
+    void an_item_in_doubt_stops_the_workflow_until_a_release_declares_whether_it_repeats(
+            boolean repeats, String expected) {
+        AtomicReference<Optional<Boolean>> declared = new AtomicReference<>(Optional.empty());
+        Harness flow = payroll("month", declared);
+        flow.advanceHours(21);
+        assertThat(flow.position()).isEqualTo("STUCK pay");
+        assertThat(flow.status().reason()).contains("[pay/ann]", "repeatOnRetry(false)");
+
+        declared.set(Optional.of(repeats));
+        flow.kit.restart();
+        flow.advanceHours(2);
+
+        assertThat(String.join(" ", paid)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({", ann", "true, ann ann cy", "false, ann cy"})
     void the_declaration_decides_whether_an_amendment_repeats_an_item(Boolean repeats, String expected) {
         Harness flow = new Harness(w -> {
             ForEachStep<Plan, String, String> step = w.forEach(
@@ -84,7 +103,7 @@ class WorkflowRetriesTest {
     }
 
     @Test
-    void a_branch_runs_again_only_if_its_request_has_changed() {
+    void only_a_branch_whose_request_has_changed_is_in_doubt() {
         Harness flow = new Harness(w -> {
             w.parallel(
                             "offer",
@@ -99,9 +118,8 @@ class WorkflowRetriesTest {
 
         List.copyOf(flow.kit.sent()).forEach(sent -> sent.reply(1L));
 
-        assertThat(flow.kit.ask(Scripted.describeRun()).reply().branches())
-                .extracting(branch -> branch.status().step())
-                .containsExactly("offer/other");
+        assertThat(flow.position()).isEqualTo("STUCK offer");
+        assertThat(flow.status().reason()).contains("[offer/other]");
     }
 
     record Salary(String name, Object details) {}
@@ -141,17 +159,17 @@ class WorkflowRetriesTest {
     }
 
     @Test
-    void an_item_whose_bytes_have_changed_is_other_work() {
+    void an_item_whose_bytes_have_changed_is_in_doubt() {
         payThroughCounter(plan -> List.of(new byte[] {(byte) plan.text().length()}, UUID.randomUUID()));
 
-        assertThat(paid).containsExactly("ann", "ann", "cy");
+        assertThat(paid).containsExactly("ann");
     }
 
     @Test
-    void a_changed_item_is_other_work_even_if_it_equals_the_old_one() {
+    void a_changed_item_is_in_doubt_even_if_it_equals_the_old_one() {
         payThroughCounter(plan -> new Amount(plan.text().length()));
 
-        assertThat(paid).containsExactly("ann", "ann", "cy");
+        assertThat(paid).containsExactly("ann");
     }
 
     @Test
@@ -177,15 +195,14 @@ class WorkflowRetriesTest {
 
         List.copyOf(flow.kit.sent()).forEach(sent -> sent.reply(1L));
 
-        assertThat(flow.kit.ask(Scripted.describeRun()).reply().branches())
-                .extracting(branch -> branch.status().step())
-                .containsExactly("offer/other");
+        assertThat(flow.position()).isEqualTo("STUCK offer");
+        assertThat(flow.status().reason()).contains("[offer/other]");
     }
 
     record Tagged(Set<String> tags) implements Request<Purse, Long> {}
 
-    /** Returns how many of 50 asks that have succeeded are sent again after another step has changed the plan. */
-    private int countRepeatedAsks(Function<Plan, String> receiver, Function<Plan, Request<Purse, Long>> request) {
+    /** Returns the position after another step has changed the plan. None of the 50 asks before it may be sent again. */
+    private String positionAfterChange(Function<Plan, String> receiver, Function<Plan, Request<Purse, Long>> request) {
         Harness flow = new Harness(w -> {
             w.<Integer, Long>forEach(
                             "pay",
@@ -202,41 +219,41 @@ class WorkflowRetriesTest {
         for (int index = 0; index < flow.kit.sent().size(); index++) {
             flow.kit.sent().get(index).reply(1L);
         }
-        assertThat(flow.position()).isEqualTo("DONE");
-        return flow.kit.sent().size() - 50;
+        assertThat(flow.kit.sent()).hasSize(50);
+        return flow.position();
     }
 
     @Test
     void the_order_of_a_set_does_not_make_a_request_other_work() {
-        assertThat(countRepeatedAsks(
+        assertThat(positionAfterChange(
                         plan -> "shop",
                         plan -> new Tagged(
                                 new LinkedHashSet<>(plan.text().isEmpty() ? List.of("a", "b") : List.of("b", "a")))))
-                .isZero();
+                .isEqualTo("DONE");
     }
 
     @Test
     void a_random_receiver_does_not_make_a_request_other_work() {
         Random random = new Random(1);
 
-        assertThat(countRepeatedAsks(plan -> "teller" + random.nextInt(2), plan -> new Purse.Deposit(1)))
-                .isZero();
+        assertThat(positionAfterChange(plan -> "teller" + random.nextInt(2), plan -> new Purse.Deposit(1)))
+                .isEqualTo("DONE");
     }
 
     @Test
     void receivers_that_take_turns_do_not_make_a_request_other_work() {
         AtomicLong turn = new AtomicLong();
 
-        assertThat(countRepeatedAsks(plan -> "teller" + turn.incrementAndGet() % 2, plan -> new Purse.Deposit(1)))
-                .isZero();
+        assertThat(positionAfterChange(plan -> "teller" + turn.incrementAndGet() % 2, plan -> new Purse.Deposit(1)))
+                .isEqualTo("DONE");
     }
 
     @Test
-    void an_amendment_that_the_workflow_computes_makes_a_request_other_work() {
-        assertThat(countRepeatedAsks(
+    void an_amendment_that_the_workflow_computes_puts_a_request_in_doubt() {
+        assertThat(positionAfterChange(
                         plan -> "shop",
                         plan -> new Purse.Deposit(100 - plan.text().length())))
-                .isEqualTo(50);
+                .isEqualTo("STUCK pay");
     }
 
     private Harness replacingThePayout(boolean keepsOldStep) {

@@ -171,7 +171,7 @@ class WritesDuringRolloutTest {
                 .withMessageStartingWith(
                         "Diary [d] cannot do this yet: members of another release serve, too, and cannot read")
                 .withMessageContaining("Drawn")
-                .withMessageContaining("; nothing was done. The request was sent ");
+                .withMessageContaining("; nothing was stored. The request was sent ");
     }
 
     @Test

@@ -223,11 +223,18 @@ public final class CrdtStore implements Keyspace {
     }
 
     /**
-     * Performs an application's write, like {@link #write}.
+     * Performs an application's write, like {@link #write}. That of a handler is {@linkplain HeldWrites held}, so its mutator
+     * runs twice.
      *
      * @throws IllegalStateException if the node has stopped
      */
     public void update(int shardNumber, Function<Shard, Delta> mutator) {
+        HeldWrites held = holdingWrites();
+        if (held != null) {
+            held.preview(shardNumber, mutator);
+            held.hold(() -> update(shardNumber, mutator));
+            return;
+        }
         write(shardNumber, shard -> {
             gate.requireOpen();
             Delta delta = mutator.apply(shard);
@@ -249,6 +256,39 @@ public final class CrdtStore implements Keyspace {
             return true;
         });
         return shard.together(List.of(current -> delta, current -> current.removed(replica, stamps.build())));
+    }
+
+    private @Nullable HeldWrites holdingWrites() {
+        gate.requireOpen();
+        return HeldWrites.forNewWrite(this);
+    }
+
+    /** Returns a shard as the application sees it on the calling thread, which includes the held writes of a handler. */
+    public Shard visibleShard(int shardNumber) {
+        HeldWrites held = HeldWrites.ifAny(this);
+        return held == null ? shard(shardNumber) : held.shard(shardNumber);
+    }
+
+    /** Performs an application's addition to a counter. */
+    public void addToCounter(CounterSlot slot, long amount) {
+        HeldWrites held = amount == 0 ? null : holdingWrites();
+        if (held == null) {
+            slot.add(amount);
+            return;
+        }
+        held.previewLazily(slot.shardNumber(), shard -> {
+            PNCounter counter = PNCounter.in(shard, slot.key());
+            return counter.totalled(replica, counter.total(replica) + amount);
+        });
+        held.hold(() -> slot.add(amount));
+    }
+
+    /** Returns the value of a counter in the {@link #visibleShard}. */
+    public long visibleValue(CounterSlot slot) {
+        HeldWrites held = HeldWrites.ifAny(this);
+        return held != null && held.hasWritten(slot.shardNumber())
+                ? PNCounter.in(held.shard(slot.shardNumber()), slot.key()).value()
+                : slot.value();
     }
 
     /** Makes all further writes of the application fail. */
@@ -276,7 +316,12 @@ public final class CrdtStore implements Keyspace {
      * threads can write between the steps.
      */
     public void delete(int shardNumber, Function<Shard, ValueDeletion> planner) {
-        gate.requireOpen();
+        HeldWrites held = holdingWrites();
+        if (held != null) {
+            planner.apply(held.shard(shardNumber)).toSteps(replica).forEach(step -> held.preview(shardNumber, step));
+            held.hold(() -> delete(shardNumber, planner));
+            return;
+        }
         flushCounters();
         for (Function<Shard, Delta> step : planner.apply(shard(shardNumber)).toSteps(replica)) {
             holders.get(shardNumber).yieldToWaiters();
@@ -301,8 +346,15 @@ public final class CrdtStore implements Keyspace {
 
     /** Undoes all additions to the counter that this node has observed. */
     public void resetCounter(CounterSlot slot) {
+        Function<Shard, Delta> reset = shard -> PNCounter.in(shard, slot.key()).reset(replica);
+        HeldWrites held = holdingWrites();
+        if (held != null) {
+            held.preview(slot.shardNumber(), reset);
+            held.hold(() -> resetCounter(slot));
+            return;
+        }
         flushCounters();
-        update(slot.shardNumber(), shard -> PNCounter.in(shard, slot.key()).reset(replica));
+        update(slot.shardNumber(), reset);
     }
 
     /**
@@ -445,6 +497,10 @@ public final class CrdtStore implements Keyspace {
      * maps, are flushed first so that the token covers them.
      */
     public SessionToken createToken(KeySlot slot) {
+        HeldWrites held = HeldWrites.ifAny(this);
+        if (held != null && held.hasWritten(slot.shardNumber())) {
+            held.release("token()");
+        }
         flushCounters();
         Shard now = shard(slot.shardNumber());
         SettledReplicas settledNow = settled;

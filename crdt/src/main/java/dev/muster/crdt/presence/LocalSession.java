@@ -25,7 +25,9 @@ final class LocalSession implements Presence.Session {
     }
 
     synchronized void publish() {
-        topic.writeSession(element.sessionId(), element.encode());
+        if (!isClosed) {
+            topic.writeSession(this, element.sessionId(), element.encode());
+        }
     }
 
     /**
@@ -54,7 +56,7 @@ final class LocalSession implements Presence.Session {
         Presence.Entry old = element.entry();
         PresenceElement next = new PresenceElement(
                 new Presence.Entry(old.key(), old.session(), old.node(), metadata), element.version() + 1);
-        topic.writeSession(next.sessionId(), next.encode());
+        topic.writeSession(this, next.sessionId(), next.encode());
         element = next;
     }
 

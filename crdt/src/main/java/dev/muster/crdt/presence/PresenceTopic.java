@@ -5,10 +5,12 @@ import dev.muster.crdt.Presence.Count;
 import dev.muster.crdt.Presence.Diff;
 import dev.muster.crdt.Presence.Entry;
 import dev.muster.crdt.causal.CausalContext;
+import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.CoalescingNotifier;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.HandleContext;
+import dev.muster.crdt.keyspace.HeldWrites;
 import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.membership.Subscription;
 import java.time.Duration;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Implements {@link Presence} for one topic, as a replicated set whose elements are the sessions. */
 final class PresenceTopic implements Presence {
@@ -61,17 +64,17 @@ final class PresenceTopic implements Presence {
 
     @Override
     public List<Entry> list() {
-        return currentState().entries();
+        return visibleState().entries();
     }
 
     @Override
     public List<Entry> list(String key) {
-        return currentState().entries(key);
+        return visibleState().entries(key);
     }
 
     @Override
     public Count count() {
-        return currentState().count();
+        return visibleState().count();
     }
 
     @Override
@@ -112,6 +115,13 @@ final class PresenceTopic implements Presence {
         return current;
     }
 
+    private PresenceState visibleState() {
+        HeldWrites held = HeldWrites.ifAny(store);
+        return held != null && held.hasWritten(slot.shardNumber())
+                ? currentState().updatedTo(held.shard(slot.shardNumber()).key(slot.key()), topics.visibleNodes())
+                : currentState();
+    }
+
     PresenceState emptyState() {
         return PresenceState.empty(slot.key());
     }
@@ -129,14 +139,26 @@ final class PresenceTopic implements Presence {
     }
 
     /** Writes a version of a local session, replacing the previous version if there is one. */
-    void writeSession(PresenceElement.SessionId session, byte[] element) {
-        store.write(
-                slot.shardNumber(),
-                shard -> shard.written(store.replica(), slot.key(), element, dotsOfSession(session, shard)));
+    void writeSession(LocalSession owner, PresenceElement.SessionId session, byte[] element) {
+        Function<Shard, Delta> write =
+                shard -> shard.written(store.replica(), slot.key(), element, dotsOfSession(session, shard));
+        HeldWrites held = HeldWrites.forNewWrite(store);
+        if (held == null) {
+            store.write(slot.shardNumber(), write);
+        } else {
+            held.preview(slot.shardNumber(), write);
+            held.hold(owner::publish);
+        }
     }
 
     void removeSession(PresenceElement.SessionId session) {
-        store.write(slot.shardNumber(), shard -> shard.removed(store.replica(), dotsOfSession(session, shard)));
+        // Even a handler's removal is not held. A closed session cannot reopen, so a discarded one would stay visible.
+        Function<Shard, Delta> removal = shard -> shard.removed(store.replica(), dotsOfSession(session, shard));
+        store.write(slot.shardNumber(), removal);
+        HeldWrites held = HeldWrites.ifAny(store);
+        if (held != null) {
+            held.preview(slot.shardNumber(), removal);
+        }
     }
 
     private CausalContext dotsOfSession(PresenceElement.SessionId session, Shard shard) {

@@ -14,11 +14,14 @@ import org.jspecify.annotations.Nullable;
  * The branches whose effect stands although their step has failed, because they have no compensation. If a failure
  * transition leads back to the step, they are left out. That ends when the step succeeds.
  *
- * <p>Unless the application has declared {@code repeatOnRetry}, it also ends if the way back may have made a branch
- * into other work, as in the next round of a loop or after an amendment. Existing programs depend on such a branch
- * running again.
+ * <p>The way back may have made a branch into other work, as in the next round of a loop or after an amendment. Unless
+ * the application has declared {@code repeatOnRetry}, such a branch is <em>in doubt</em>: running it could repeat an
+ * effect, and leaving it out could omit one, so the step cannot start. It is stored as a branch without effect under a
+ * prefixed key, which a release that does not know the prefix discards.
  */
 final class StandingBranches<P> {
+    private static final String IN_DOUBT = "\0?";
+
     private final WorkflowContext<P> context;
     private final SortedMap<String, SortedMap<String, Boolean>> byStep = new TreeMap<>();
 
@@ -66,19 +69,51 @@ final class StandingBranches<P> {
                 .toList();
     }
 
+    /** Throws {@link IllegalStateException} if one of the branches that a step is about to start is in doubt. */
+    void requireNoneInDoubt(String step, List<String> keys) {
+        for (String key : keys) {
+            if (branchesOf(step).containsKey(IN_DOUBT + key) && declaredRepeat(step, key) == null) {
+                throw new IllegalStateException("[" + StepRun.pathOf(step, key)
+                        + "] has succeeded before its step failed, and may be other work by now."
+                        + " Declare repeatOnRetry(false) to leave it out, or repeatOnRetry(true) to run it again");
+            }
+        }
+    }
+
     /** Returns the branches that have to run. */
     List<String> retainOutstanding(String step, List<String> keys) {
         SortedMap<String, Boolean> standing = branchesOf(step);
+        for (String key : keys) {
+            if (standing.remove(IN_DOUBT + key) != null) {
+                standing.put(key, true);
+            }
+        }
         standing.entrySet()
-                .removeIf(branch -> !branch.getValue() || Boolean.TRUE.equals(declaredRepeat(step, branch.getKey())));
+                .removeIf(branch -> !branch.getKey().startsWith(IN_DOUBT)
+                        && (!branch.getValue() || Boolean.TRUE.equals(declaredRepeat(step, branch.getKey()))));
         return keys.stream().filter(key -> !standing.containsKey(key)).toList();
     }
 
-    /** Returns how many branches of a step stand, but are not among the given ones. */
+    /** Returns how many branches of a step stand or are in doubt, but are not among the given ones. */
     long countOutside(String step, List<String> keys) {
         Set<String> others = new HashSet<>(branchesOf(step).keySet());
-        keys.forEach(others::remove);
+        for (String key : keys) {
+            others.remove(key);
+            others.remove(IN_DOUBT + key);
+        }
         return others.size();
+    }
+
+    private List<String> undeclaredKeys(String step) {
+        return branchesOf(step).keySet().stream()
+                .filter(key -> !key.startsWith(IN_DOUBT) && declaredRepeat(step, key) == null)
+                .toList();
+    }
+
+    private void putInDoubt(String step, String key) {
+        if (Boolean.TRUE.equals(branchesOf(step).remove(key))) {
+            branchesOf(step).put(IN_DOUBT + key, false);
+        }
     }
 
     /** Ends the rounds that are over because the workflow has reached a step. */
@@ -92,28 +127,27 @@ final class StandingBranches<P> {
             if (graph.targetsAfterSuccess(step).contains(reached)
                     || graph.stepsAhead(step).contains(reached)
                     || (waits && graph.successPathFrom(step).contains(reached))) {
-                branches.keySet().removeIf(key -> declaredRepeat(step, key) == null);
+                undeclaredKeys(step).forEach(key -> putInDoubt(step, key));
             }
         });
     }
 
     /**
-     * Forgets the branches whose request another step may have changed. The body of a call is not visible, so it counts
+     * Doubts the branches whose request another step may have changed. The body of a call is not visible, so it counts
      * as unchanged only for the same items after a change without outside input, such as counting the tries.
      */
     void onPlanChanged(String changingStep, byte[] oldPlan, P newPlan, boolean hasOutsideInput) {
         byStep.forEach((step, branches) -> {
-            if (!step.equals(changingStep)
-                    && branches.keySet().stream().anyMatch(key -> declaredRepeat(step, key) == null)) {
+            if (!step.equals(changingStep) && !undeclaredKeys(step).isEmpty()) {
                 ContentComparison<P> change = new ContentComparison<>(
                         context.invoker().plans().decode(oldPlan),
                         newPlan,
                         context.invoker().plans().decode(oldPlan));
                 context.behavior().runWithFrozenClock(() -> {
                     boolean keepsCalls = !hasOutsideInput && hasSameItems(step, change);
-                    branches.keySet()
-                            .removeIf(key ->
-                                    declaredRepeat(step, key) == null && !isSameRequest(step, key, change, keepsCalls));
+                    undeclaredKeys(step).stream()
+                            .filter(key -> !isSameRequest(step, key, change, keepsCalls))
+                            .forEach(key -> putInDoubt(step, key));
                 });
             }
         });

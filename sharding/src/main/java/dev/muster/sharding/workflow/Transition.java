@@ -572,6 +572,10 @@ final class Transition<P> {
             return new StepAction.StartChild(child.typeName(), depth -> start);
         }
         if (action instanceof StepAction.StartBranches start
+                && !flow.fanOuts().containsKey(main.progress().step())) {
+            standingBranches.requireNoneInDoubt(main.progress().step(), start.keys());
+        }
+        if (action instanceof StepAction.StartBranches start
                 && start.keys().size()
                                 + standingBranches.countOutside(main.progress().step(), start.keys())
                                 + flow.fanOuts().values().stream()

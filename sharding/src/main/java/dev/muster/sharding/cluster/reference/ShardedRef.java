@@ -49,6 +49,7 @@ import org.jspecify.annotations.Nullable;
 /** An {@link EntityRef} that sends requests through the {@link EntityGateway.Route} of the entity's shard. Thread safe. */
 public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget, PollTarget, OutsideTarget<E> {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
+    private static final String TOPIC_TYPE = "muster-topic";
     private static final Set<String> OWN_TYPES = Set.of(
             "muster-cell",
             "muster-consumer",
@@ -56,7 +57,7 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             "muster-lock",
             "muster-rate-limit",
             "muster-schedule",
-            "muster-topic");
+            TOPIC_TYPE);
 
     private final EntityGateway gateway;
     private final EntityGateway.Route route;
@@ -356,7 +357,12 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!maySend()) {
             return failBeforeSending(noLeaseException(), activity);
         }
-        EntityName from = registerSender();
+        EntityBehavior holder = sender == null
+                        && send == null
+                        && TOPIC_TYPE.equals(gateway.typeContext().typeName())
+                ? Activation.runningHandler()
+                : sender;
+        EntityName from = registerSender(holder);
         EntityTypeContext type = gateway.typeContext();
         Object payload;
         try {
@@ -371,15 +377,38 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                 .withContext(ofCall)
                 .withSender(from);
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
+            if (holder == null) {
+                sendEarlierTells();
+            }
             if (send != null) {
                 send.accept(delivery);
-            } else if (sender == null) {
+            } else if (holder == null) {
                 send(delivery);
             } else {
-                sendOrDefer(sender, delivery, pending);
+                sendOrDefer(holder, delivery, pending);
             }
         }
         return pending;
+    }
+
+    /** A handler's tell through a reference that its entity did not create, for example in an injected service. */
+    private record OutsideTell(ShardedRef<?> to, Runnable send) implements Runnable {
+        @Override
+        public void run() {
+            send.run();
+        }
+    }
+
+    /** A handler may wait in any way for an ask through such a reference, so that leaves at once, and must not overtake. */
+    private void sendEarlierTells() {
+        EntityBehavior handler = Activation.runningHandler();
+        if (handler != null) {
+            handler.sideEffects().markActedOutside();
+            handler.sideEffects()
+                    .takeSends(send ->
+                            send instanceof OutsideTell tell && tell.to().equals(this))
+                    .forEach(Runnable::run);
+        }
     }
 
     private void sendOrDefer(EntityBehavior sendingEntity, RequestDelivery delivery, PendingAsk<?> pending) {
@@ -397,7 +426,8 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
             throw noLeaseException();
         }
         gateway.asks().requireRunning();
-        EntityName from = registerSender();
+        EntityBehavior holder = sender == null ? Activation.runningHandler() : sender;
+        EntityName from = registerSender(holder);
         String trace = gateway.observer().traceTell(id, request.getClass());
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
@@ -407,14 +437,18 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
                 .toDelivery(id, gateway.typeContext().toLocalPayload(request), replyTo, null, trace)
                 .withContext(contextToSend())
                 .withSender(from);
-        boolean isDeferred = sender != null && sender.tryDeferRequest(() -> sendDeferred(delivery));
+        boolean isDeferred = holder != null && holder.tryDeferRequest(asDeferredTell(() -> sendDeferred(delivery)));
         if (!isDeferred) {
             send(delivery);
         }
     }
 
-    private @Nullable EntityName registerSender() {
-        EntityName name = findSender();
+    private Runnable asDeferredTell(Runnable send) {
+        return sender == null ? new OutsideTell(this, send) : send;
+    }
+
+    private @Nullable EntityName registerSender(@Nullable EntityBehavior holder) {
+        EntityName name = findSender(holder);
         if (name != null) {
             route.addSender(name);
         }
@@ -422,9 +456,9 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
     }
 
     /** A handler may also use a reference that it did not create, for example in an injected service. */
-    private @Nullable EntityName findSender() {
-        if (sender != null) {
-            return new EntityName(sender.typeName(), sender.id());
+    private @Nullable EntityName findSender(@Nullable EntityBehavior holder) {
+        if (holder != null) {
+            return new EntityName(holder.typeName(), holder.id());
         }
         RunningEntity handling = gateway.asks().threads().handlingEntity();
         if (handling == null) {

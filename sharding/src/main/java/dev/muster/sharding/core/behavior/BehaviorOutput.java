@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.membership.threads.HeldEffects;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyStatus;
@@ -136,8 +137,12 @@ public sealed interface BehaviorOutput {
     /** Passivates the entity unless another handler has run since it asked for that. */
     record Passivate(long handlerCount) implements BehaviorOutput {}
 
-    /** Sends a message that was deferred while the handler ran. */
-    record Send(Runnable message) implements BehaviorOutput {}
+    /** Sends a message, or writes the replicated data, that was deferred while the handler ran. */
+    record Send(Runnable message) implements BehaviorOutput {
+        public boolean writesReplicatedData() {
+            return message instanceof HeldEffects;
+        }
+    }
 
     private static void requireWithin(String name, Duration value, Duration min) {
         if (value.compareTo(min) < 0 || value.compareTo(Duration.ofDays(100)) > 0) {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.membership.threads.HeldEffects;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
@@ -422,7 +423,7 @@ public final class EntityBehavior {
             problem = "would write";
         } else if (outputs.size() > 1) {
             pendingPipes -= PendingWrite.countPipes(outputs);
-            problem = "would send a message, or start a timer or a pipe";
+            problem = "would send a message, write replicated data, or start a timer or a pipe";
         } else if (last instanceof BehaviorOutput.DeferReply) {
             problem = "would defer its reply";
         } else if (last instanceof BehaviorOutput.Reply reply && reply.value() == null) {
@@ -444,7 +445,7 @@ public final class EntityBehavior {
     /** Returns the rejection of a request that is not fit to be watched. */
     public BehaviorOutput rejectQuery(Object request, String problem) {
         return new BehaviorOutput.Reject(WireNames.displayName(request.getClass()) + " cannot be watched, because "
-                + handlers.typeName() + " [" + id + "] " + problem + ". Nothing was done");
+                + handlers.typeName() + " [" + id + "] " + problem + ". Nothing was stored");
     }
 
     /** Returns the log of a topic, or null for any other entity. */
@@ -548,6 +549,7 @@ public final class EntityBehavior {
         state = requirePendingWrite().nextState();
         try {
             return runUserCode(() -> {
+                        sideEffects.beginReply();
                         BehaviorOutput replyOutput = requirePendingWrite().computeReply();
                         pendingWrite = requirePendingWrite().withPrecomputedReply(replyOutput);
                         return List.of(replyOutput);
@@ -604,7 +606,11 @@ public final class EntityBehavior {
         PendingWrite write = requirePendingWrite();
         state = write.nextState();
         pendingWrite = null;
-        List<BehaviorOutput> outputs = runUserCode(() -> List.of(write.computeReply()));
+        List<BehaviorOutput> outputs = runUserCode(() -> {
+            sideEffects.beginReply();
+            return List.of(write.computeReply());
+        });
+        sideEffects.forgetHeldEffects();
         if (!write.sideEffects().isEmpty()) {
             List<BehaviorOutput> all = new ArrayList<>(write.sideEffects().size() + outputs.size());
             all.addAll(write.sideEffects());
@@ -621,6 +627,11 @@ public final class EntityBehavior {
         }
         List<BehaviorOutput> outputs =
                 new ArrayList<>(write.outputs().subList(0, write.outputs().size() - 1));
+        for (BehaviorOutput output : outputs) {
+            if (output instanceof BehaviorOutput.Send send && send.writesReplicatedData()) {
+                send.message().run(); // The writes of the actions take effect at once, and must not overtake these.
+            }
+        }
         List<BehaviorOutput> failures = new ArrayList<>();
         for (Consumer<? super Object> action : write.actions()) {
             runUserCode(() -> {
@@ -686,6 +697,21 @@ public final class EntityBehavior {
     public boolean tryDeferSend(Runnable sendAction) {
         EntityEnvironment currentEnvironment = environment;
         return currentEnvironment != null && sideEffects.tryDeferSend(sendAction, currentEnvironment.currentThread());
+    }
+
+    /** Returns whether the calling thread is in one of this entity's handlers, or in its reply function. */
+    public boolean isInHandler() {
+        return environment != null && sideEffects.isInRepeatableCode(environment.currentThread());
+    }
+
+    /** See {@link HeldEffects.Source#heldEffects}. */
+    public @Nullable HeldEffects heldEffects(boolean creates) {
+        if (!isInHandler()) {
+            return null;
+        }
+        return creates
+                ? sideEffects.getOrCreateHeldEffects(state != null || isEvaluatingQuery)
+                : sideEffects.heldEffects();
     }
 
     /** Like {@link #tryDeferSend}, for a request to an entity. */

@@ -1,9 +1,11 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.membership.threads.HeldEffects;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +30,14 @@ public final class SideEffectCollector {
     private boolean isHandlerRunning;
     private boolean hasActedOutside;
     private boolean hasSentRequest;
-    private boolean usesReplicatedData;
+    /** Whether a handler or its reply function is running, either of which Muster may run again. */
+    private boolean isRepeatableCode;
+
+    /** The writes of the latest handler to replicated data. Its reply function shares them, and so reads them. */
+    private @Nullable HeldEffects heldEffects;
+
+    /** The call for which the running handler has released those writes, if any. */
+    private @Nullable String releasingCall;
 
     /** The queue in which the current request should wait for a deferred reply, if the handler chose one. */
     private @Nullable DeferredReplyQueue deferredReplyQueue;
@@ -83,13 +92,58 @@ public final class SideEffectCollector {
         return hasActedOutside;
     }
 
-    /** Writes to replicated data take effect at once, and any later handler may use the same handle. */
-    public void markReplicatedDataUsed() {
-        usesReplicatedData = true;
+    /** Returns whether the calling thread is in a handler or its reply function. */
+    boolean isInRepeatableCode(Object callingThread) {
+        return runningThread == callingThread && isRepeatableCode;
     }
 
-    public boolean usesReplicatedData() {
-        return usesReplicatedData;
+    @Nullable
+    HeldEffects heldEffects() {
+        return heldEffects;
+    }
+
+    HeldEffects getOrCreateHeldEffects(boolean mayPrecedeWrite) {
+        if (heldEffects == null) {
+            heldEffects = new HeldEffects(mayPrecedeWrite, this::beforeRelease);
+            addOutput(new BehaviorOutput.Send(heldEffects));
+            hasSentRequest = true;
+        }
+        return heldEffects;
+    }
+
+    private void beforeRelease(String call) {
+        if (hasStartedWrite) {
+            throw earlyEffectError(call);
+        }
+        releasingCall = call;
+        hasActedOutside = true;
+    }
+
+    private static IllegalStateException earlyEffectError(String call) {
+        return new IllegalStateException(
+                "a handler that stores something cannot combine a write to replicated data with " + call
+                        + ", because that write would take effect before the commit, and again if the handler is repeated; do both in thenRun(...), or pass the stage to pipe(...)");
+    }
+
+    /** Removes and returns the deferred sends that meet a condition. */
+    public List<Runnable> takeSends(Predicate<Runnable> condition) {
+        List<Runnable> taken = new ArrayList<>();
+        if (outputs != null) {
+            outputs.removeIf(output -> output instanceof BehaviorOutput.Send send
+                    && condition.test(send.message())
+                    && taken.add(send.message()));
+        }
+        return taken;
+    }
+
+    /** Is called before a reply function, which may run before the commit. */
+    void beginReply() {
+        isRepeatableCode = true;
+    }
+
+    /** Is called once no more code can add to the held effects of the latest handler. */
+    void forgetHeldEffects() {
+        heldEffects = null;
     }
 
     void markRequestSent() {
@@ -159,6 +213,9 @@ public final class SideEffectCollector {
 
     void beginHandler(Object request) {
         hasStartedWrite = false;
+        isRepeatableCode = true;
+        heldEffects = null;
+        releasingCall = null;
         hasActedOutside = false;
         hasSentRequest = false;
         deferredReplyQueue = null;
@@ -172,6 +229,9 @@ public final class SideEffectCollector {
         boolean isWrite = effect instanceof Effect.Write<?, ?>
                 || effect instanceof Effect.Save<?, ?>
                 || effect instanceof Effect.Forget<?, ?>;
+        if (isWrite && releasingCall != null) {
+            throw earlyEffectError(releasingCall);
+        }
         if (hasStartedWrite && !isWrite) {
             throw new IllegalStateException(
                     "the handler of " + request.getClass().getSimpleName() + " in " + typeName
@@ -216,6 +276,7 @@ public final class SideEffectCollector {
     /** Marks the end of user code and discards any side effects that were not drained. */
     void endUserCode() {
         runningThread = null;
+        isRepeatableCode = false;
         isHandlerRunning = false;
         attachedEntries = null;
         outputs = null;

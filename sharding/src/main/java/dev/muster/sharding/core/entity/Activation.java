@@ -4,6 +4,7 @@ import static dev.muster.sharding.foundation.observation.EntityStep.Result.SUCCE
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
+import dev.muster.membership.threads.HeldEffects;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
@@ -50,7 +51,7 @@ import org.slf4j.Logger;
  *
  * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the activation.
  */
-public final class Activation extends EntityMailbox {
+public final class Activation extends EntityMailbox implements HeldEffects.Source {
     private static final Logger LOG = OneLineLogger.of(Activation.class);
     private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(1);
@@ -98,6 +99,7 @@ public final class Activation extends EntityMailbox {
     /** Exceptions from user code do not reach this method, because the behavior catches them. */
     @Override
     void receive(EntityInput input) {
+        HeldEffects.Source outer = HeldEffects.replaceSource(this);
         try {
             WaitingTells tells = waitingTellsIfPresent();
             if (tells != null) {
@@ -118,6 +120,8 @@ public final class Activation extends EntityMailbox {
         } catch (Throwable thrown) { // An escaping exception would leave the mailbox unscheduled forever.
             LOG.error("Failed to process a message for [{}]; stopping the entity", label(), thrown);
             perform(lifecycle().abort(), thrown);
+        } finally {
+            HeldEffects.replaceSource(outer);
         }
         if (awaited != null) {
             awaited = null;
@@ -823,6 +827,18 @@ public final class Activation extends EntityMailbox {
     @Override
     public void onRequestSent() {
         requireInstance().behavior().sideEffects().markActedOutside();
+    }
+
+    @Override
+    public @Nullable HeldEffects heldEffects(boolean creates) {
+        return instance == null ? null : instance.behavior().heldEffects(creates);
+    }
+
+    /** Returns the entity whose handler the calling thread is running, if any. Thread safe. */
+    public static @Nullable EntityBehavior runningHandler() {
+        EntityBehavior behavior =
+                HeldEffects.currentSource() instanceof Activation running ? running.currentBehavior() : null;
+        return behavior != null && behavior.isInHandler() ? behavior : null;
     }
 
     /** Returns the entity that the running code has last waited for, if any. Thread safe. */

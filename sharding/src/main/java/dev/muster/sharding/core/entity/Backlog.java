@@ -196,7 +196,7 @@ final class Backlog {
                 return first.delivery;
             } else if (isOverdue) {
                 remove(first);
-                fail(first, "; nothing was done, and its shard is moving");
+                fail(first, "; nothing was stored, and its shard is moving");
             } else if (urgentAsk != null && urgentAsk != first) {
                 remove(first);
                 failOvertaken(first);
@@ -204,7 +204,7 @@ final class Backlog {
                     && nowNanos - first.expiresAtNanos >= 0
                     && nowNanos - lastProgressNanos >= askTimeoutNanos) {
                 remove(first);
-                fail(first, "; nothing was done");
+                fail(first, "; nothing was stored");
             } else {
                 return null;
             }
@@ -321,7 +321,7 @@ final class Backlog {
             return false;
         }
         if (!entry.isReserved) {
-            fail(entry, "; nothing was done, ask again later");
+            fail(entry, "; nothing was stored, ask again later");
             if (entry.key() != null) {
                 entry.isReserved = true;
                 entry.expiresAtNanos = nowNanos + RESERVATION_NANOS;

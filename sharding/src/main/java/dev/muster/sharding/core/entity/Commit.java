@@ -186,10 +186,13 @@ final class Commit {
             keySources.add(id.source());
             instance.getOrCreateTracker().clearCurrentInput();
         }
-        // The next handler must follow an action, which may use the entity's fields, and the restart after a failure.
+        // The next handler must follow an action, which may use the entity's fields, a write to replicated data, which
+        // it
+        // may read, and the restart after a failure.
         // A tell without a write runs again if the commit fails, so no later write, which may be stored, can join it.
         boolean mustBeLast = result.reply() instanceof BehaviorOutput.Fail
                 || !result.actions().isEmpty()
+                || RequestTurn.writesReplicatedData(result.outputs())
                 || (write == null && turn.delivery().isTell());
         if (mustBeLast || mailbox.needs(Need.END_OF_GROUP) || members.size() >= MAX_MEMBERS || bytes >= MAX_BYTES) {
             state = State.FULL;
@@ -312,18 +315,20 @@ final class Commit {
         if (mayBeStored && state == State.STARTED && isErasure()) {
             mailbox.shard().unstoredReplies().onErasureFailed(mailbox.entityId());
         }
-        if (tail != null) {
-            putBack(tail);
-        }
         List<Turn> failed = new ArrayList<>();
         List<Turn> refused = new ArrayList<>();
+        if (tail != null && mustNotRunAgain(tail)) {
+            refused.add(tail);
+        } else if (tail != null) {
+            putBack(tail);
+        }
         boolean mayBeOvertaken = false;
         for (int index = members.size() - 1; index >= 0; index--) {
             Member member = members.get(index);
             boolean hasFailed = member.result() == null || (mayBeStored && member.isWrite());
             if (hasFailed && !(member.turn() instanceof RequestTurn request && tryRepeat(request, failure))) {
                 failed.add(0, member.turn());
-            } else if (mayBeOvertaken && !member.isWrite()) {
+            } else if ((mayBeOvertaken && !member.isWrite()) || mustNotRunAgain(member.turn())) {
                 refused.add(0, member.turn());
             } else {
                 putBack(member.turn());
@@ -346,6 +351,10 @@ final class Commit {
                         !isErasure() && hasWriteFence() && mailbox.tryAwaitRecovery(turn.delivery(), versionBefore);
                     case FINAL -> false;
                 };
+    }
+
+    private static boolean mustNotRunAgain(Turn turn) {
+        return turn instanceof RequestTurn request && request.mustNotRunAgain();
     }
 
     private boolean hasWriteFence() {

@@ -19,7 +19,9 @@ import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -48,6 +50,9 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Null unless the write of a tell has failed, and none has succeeded since. */
     private @Nullable FailedWrite failedWrite;
+
+    /** The asks that a failed group has queued again after their handlers had run. Null once a write has succeeded. */
+    private @Nullable Set<RequestDelivery> handledAsks;
 
     EntityMailbox(ShardContext shard, String id) {
         super(shard.entities(), shard.entities().executor(), id);
@@ -223,6 +228,19 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         }
     }
 
+    final void putBackAfterHandler(RequestDelivery delivery) {
+        if (!delivery.isTell()) {
+            handledAsks = handledAsks == null ? Collections.newSetFromMap(new IdentityHashMap<>(2)) : handledAsks;
+            handledAsks.add(delivery);
+        }
+        putBack(delivery);
+    }
+
+    /** Forgets an ask, and returns whether {@link #putBackAfterHandler} has queued it. */
+    final boolean takeHandledAsk(RequestDelivery delivery) {
+        return handledAsks != null && handledAsks.remove(delivery);
+    }
+
     /** Makes a request whose turn had come the oldest waiting one again. */
     final void putBack(RequestDelivery delivery) {
         if (delivery.isTell() && holdsTellsFor(RequestObstacle.NO_LEASE)) {
@@ -270,6 +288,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     final void onWriteCommitted() {
         failedWrite = null;
+        handledAsks = null;
         WaitingTells tells = waitingTellsIfPresent();
         if (tells != null) {
             tells.onWriteCommitted();

@@ -144,6 +144,10 @@ final class RequestInput extends Mailbox.MessageNode {
     @Override
     public void refuse(EntityMailbox mailbox, Refusal refusal, @Nullable Throwable cause) {
         RequestRejector rejector = mailbox.entities().rejector();
+        if (mailbox.takeHandledAsk(delivery)) {
+            rejector.rejectStoppedAfterHandler(delivery);
+            return;
+        }
         switch (refusal) {
             case STASH_FULL ->
                 rejector.rejectOverloaded(

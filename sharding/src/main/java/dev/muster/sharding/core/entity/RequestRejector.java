@@ -145,13 +145,13 @@ public final class RequestRejector {
                 "stopped before it handled this request; nothing was done, and the request can be retried");
     }
 
-    /** Rejects a request whose handler has called another system, if the entity stopped before it could reply. */
-    void rejectStoppedAfterOutsideWork(RequestDelivery delivery) {
+    /** Rejects a request whose handler has run, and so may have called another system, if the entity stopped before it could reply. */
+    void rejectStoppedAfterHandler(RequestDelivery delivery) {
         counters.undeliveredRequests.increment();
         reject(
                 delivery,
                 ReplyStatus.ENTITY_FAILED,
-                "stopped before it replied; the request stored nothing, but its handler has started outside work");
+                "stopped before it replied; the request stored nothing, but its handler has run");
     }
 
     /** Rejects a request because the entity is waiting for its restart backoff to end. */

@@ -99,17 +99,22 @@ public final class RequestTurn extends Turn {
     boolean needsRevival() {
         boolean mayNeedTimer = effect() instanceof BehaviorOutput.DeferReply
                 && instance().typeContext().protocol().process() == null;
-        return super.needsRevival() || outputs().size() > 1 || mayNeedTimer;
+        int replicatedWrites = writesReplicatedData(outputs()) ? 1 : 0; // They need nothing from the entity.
+        return super.needsRevival() || outputs().size() > 1 + replicatedWrites || mayNeedTimer;
+    }
+
+    static boolean writesReplicatedData(List<BehaviorOutput> outputs) {
+        for (int index = 0; index < outputs.size() - 1; index++) {
+            if (outputs.get(index) instanceof BehaviorOutput.Send send && send.writesReplicatedData()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override
     void onStopped() {
-        RequestRejector rejector = instance().mailbox().entities().rejector();
-        if (hasActedOutside) {
-            rejector.rejectStoppedAfterOutsideWork(delivery);
-        } else {
-            rejector.rejectStopped(delivery);
-        }
+        instance().mailbox().entities().rejector().rejectStoppedAfterHandler(delivery);
     }
 
     @Override
@@ -119,7 +124,7 @@ public final class RequestTurn extends Turn {
 
     @Override
     void putBack() {
-        instance().mailbox().putBack(delivery);
+        instance().mailbox().putBackAfterHandler(delivery);
     }
 
     /** Runs the handler of the decoded request, and performs its outputs. */
@@ -175,8 +180,13 @@ public final class RequestTurn extends Turn {
                                 delivery);
     }
 
+    /** Returns whether this is a plain ask that has to fail, because a second run would repeat outside work. */
+    boolean mustNotRunAgain() {
+        return hasActedOutside && delivery.key() == null && !delivery.isTell();
+    }
+
     private boolean isRepeatable() {
-        return !hasActedOutside && !instance().behavior().sideEffects().usesReplicatedData();
+        return !hasActedOutside;
     }
 
     private List<BehaviorOutput> receive(Object request) {
@@ -293,10 +303,7 @@ public final class RequestTurn extends Turn {
 
     @Override
     protected void retryLater(RuntimeException reason) {
-        if (hasActedOutside
-                && delivery.key() == null
-                && !delivery.isTell()
-                && !(reason instanceof WriteBlockedException)) {
+        if (mustNotRunAgain() && !(reason instanceof WriteBlockedException)) {
             delivery.replyTo()
                     .fail(
                             ReplyStatus.ENTITY_FAILED,

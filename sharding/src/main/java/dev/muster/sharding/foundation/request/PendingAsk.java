@@ -473,7 +473,7 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
                         FailureReason.UNAVAILABLE,
                         RequestOutcome.UNKNOWN,
                         last.text() + "; the handler has run, so the outcome is unknown. " + attempts)
-                : new NotOwner(last.text() + "; nothing was done. " + attempts + "; retry later");
+                : new NotOwner(last.text() + "; nothing was stored. " + attempts + "; retry later");
     }
 
     /** Fails the ask because no reply arrived. Returns false if it had already completed. */

@@ -49,7 +49,7 @@ class BacklogTest {
         pollAt(60 * SECOND - SECOND / 5);
 
         assertThat(failures).containsOnlyKeys(patient, sameClass);
-        assertThat(failures.get(patient)).contains("cannot do this yet: full; nothing was done");
+        assertThat(failures.get(patient)).contains("cannot do this yet: full; nothing was stored");
     }
 
     @Test
