@@ -9,6 +9,8 @@ class Order extends EventSourcedEntity<Order, Order.State, Record> {
 
     record Decline(String reason) implements Request<Order, Void> {}
 
+    record ReserveAgain() implements Request<Order, Void> {}
+
     record Expire() implements Request<Order, Void> {}
 
     record AwaitPayment() implements Request<Order, Long> {}

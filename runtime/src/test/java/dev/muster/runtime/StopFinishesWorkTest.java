@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestOutcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +38,7 @@ class StopFinishesWorkTest {
     private final Queue<Integer> arrived = new ConcurrentLinkedQueue<>();
     private final List<Node> nodes = new ArrayList<>();
     private final AtomicInteger openPipes = new AtomicInteger();
+    private final CompletableFuture<Void> loaded = new CompletableFuture<>();
     private String budget = "10 m";
 
     /** Passes a number on to another entity, alternately from the handler and from {@code onPassivate}. */
@@ -49,6 +52,8 @@ class StopFinishesWorkTest {
         record Polled() implements Request<Runner, Void> {}
 
         record Fetch(int count) implements Request<Runner, Void> {}
+
+        record Load(int number) implements Request<Runner, Void> {}
 
         record Bounce() implements Request<Runner, Void> {}
 
@@ -100,6 +105,14 @@ class StopFinishesWorkTest {
             });
             on(Consulted.class, consulted -> {
                 openPipes.decrementAndGet();
+                return done();
+            });
+            on(Load.class, load -> {
+                pipe(
+                        load.number() == 0 ? new CompletableFuture<Void>() : loaded,
+                        value -> new Carry(load.number(), 0),
+                        failure -> new Carry(
+                                ((EntityException) failure).outcome() == RequestOutcome.UNKNOWN ? -1 : -2, 0));
                 return done();
             });
             on(Ping.class, ping -> done());
@@ -215,6 +228,43 @@ class StopFinishesWorkTest {
         nodes.get(0).close();
 
         assertThat(openPipes).hasValue(0);
+    }
+
+    @Test
+    void a_leaving_node_sends_the_results_of_pipes_after_their_entities_and_fails_one_that_never_ends() {
+        start();
+        numbersBelow(10)
+                .forEach(number ->
+                        nodes.get(0).entity(Runner.class, "r" + number).await(new Runner.Load(number)));
+        start();
+
+        CompletableFuture<Void> left = inThread(nodes.get(0)::close);
+        await().atMost(PATIENCE).until(() -> isRefusingTells(nodes.get(0)));
+        loaded.complete(null);
+
+        assertThat(left).succeedsWithin(PATIENCE);
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(arrived).containsExactlyInAnyOrder(-1, 1, 2, 3, 4, 5, 6, 7, 8, 9));
+    }
+
+    /** A leaving node begins to refuse them when it has handed off its shards. */
+    private static boolean isRefusingTells(Node node) {
+        try {
+            node.entity(Runner.class, "probe").tell(new Runner.Ping());
+            return false;
+        } catch (NotOwner refused) {
+            return true;
+        }
+    }
+
+    @Test
+    void the_last_node_fails_a_pipe_that_never_ends() {
+        start();
+        nodes.get(0).entity(Runner.class, "r").await(new Runner.Load(0));
+
+        closeTogether(nodes);
+
+        assertThat(arrived).containsExactly(-1);
     }
 
     private static <T> CompletableFuture<T> after(long millis, T value) {

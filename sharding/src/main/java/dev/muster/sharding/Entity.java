@@ -353,9 +353,10 @@ public abstract class Entity<E extends Entity<E>> {
      * thrown. To handle the failure yourself, use {@link #pipe(CompletionStage, Function, Function)}.
      *
      * <p>An entity with a pending pipe is neither passivated as idle nor evicted, and one with 1000 pending pipes
-     * rejects incoming requests with {@link Overloaded}, so give every stage a timeout. A planned move or stop waits
-     * up to two seconds for the result. It is lost if it takes longer or the node fails, and can be lost if the entity
-     * fails. If the work must complete, record it in the
+     * rejects incoming requests with {@link Overloaded}, so give every stage a timeout. The result follows the entity
+     * through a move, a restart or an outage of the store, and the function then runs on the instance that has stopped.
+     * If a move or a stop cannot wait any longer, the pipe fails with an {@link EntityException} whose outcome is
+     * {@link RequestOutcome#UNKNOWN}. The result is lost if the node fails. If the work must complete, record it in the
      * state and restart it in {@link #onActivate}; the earlier result is then dropped.
      *
      * @param stage the operation, such as an HTTP call or an ask to another entity

@@ -21,8 +21,8 @@ import java.time.Duration;
  *     s. See {@link #withAskTimeout} for its effect during a failover
  * @param remember whether entities are reactivated without a request after their shard has moved. It must be the same
  *     on all nodes; the default is {@link Remember#NOTHING}
- * @param stopDeadline how long an entity may take to stop when its shard moves before it is reported in the log. From
- *     100 ms to 1 hour; the default is 10 s
+ * @param stopDeadline how long an entity may take to stop when its shard moves before it is reported in the log, and
+ *     how long a move or a stop waits for a pipe before it fails that pipe. From 100 ms to 1 hour; the default is 10 s
  * @param restartBackoff how long an entity stays down after repeated failures
  * @param heldMessages how many messages a node buffers for shards of this type whose owner is unknown. From 1 to
  *     10,000,000; the default is 100,000

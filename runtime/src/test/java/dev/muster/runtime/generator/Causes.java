@@ -74,14 +74,14 @@ final class Causes {
         }
         return switch (input.channel) {
             case ASK -> isParked && (mayBeEvicted() || (previous.isAnswered && model.has(Feature.FULL_OUTBOX)));
-            // A tell waits for the store if its write has failed and was not stored (ADR 94).
-            case TELL ->
+            // A tell or a pipe's result waits for the store if its write has failed and was not stored (ADR 94).
+            case TELL, PIPE ->
                 !previous.isCommitted
                         && !previous.isDoomed()
                         && previous.outcome == Outcome.WRITE
                         && previous.instance != next.instance
                         && hasRestartSince(previous.time);
-            case TIMER, PIPE -> false;
+            case TIMER -> false;
             case ONCE ->
                 hasRestartSince(previous.time)
                         || ((previous.isDoomed()

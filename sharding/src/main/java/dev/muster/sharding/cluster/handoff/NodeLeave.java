@@ -97,7 +97,10 @@ public final class NodeLeave {
         /** Returns the number of pipes, and of requests that are held, queued or being handled on this node. */
         long backlog();
 
-        /** Returns whether a tell or an entity's ask has not reached its owner yet, although its type has a host. */
+        /**
+         * Returns whether a tell, an entity's ask or the outcome of a pipe has not reached its owner yet, although its type
+         * has a host.
+         */
         boolean hasUndeliveredWork();
 
         /** Returns whether an ask of the application, or a reply, is still on its way. */

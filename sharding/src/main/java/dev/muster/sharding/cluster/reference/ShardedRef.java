@@ -14,6 +14,7 @@ import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
+import dev.muster.sharding.core.behavior.PipeTarget;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.Cbor;
@@ -47,7 +48,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** An {@link EntityRef} that sends requests through the {@link EntityGateway.Route} of the entity's shard. Thread safe. */
-public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, OutboxTarget, PollTarget, OutsideTarget<E> {
+public final class ShardedRef<E extends Entity<E>>
+        implements EntityRef<E>, OutboxTarget, PipeTarget, PollTarget, OutsideTarget<E> {
     private static final Duration MAX_TIMEOUT = Duration.ofHours(1);
     private static final String TOPIC_TYPE = "muster-topic";
     private static final Set<String> OWN_TYPES = Set.of(
@@ -441,6 +443,20 @@ public final class ShardedRef<E extends Entity<E>> implements EntityRef<E>, Outb
         if (!isDeferred) {
             send(delivery);
         }
+    }
+
+    @Override
+    public RequestDelivery toPipeResult(Object request, RequestContext ofPipe, String trace) {
+        EntityTypeContext type = gateway.typeContext();
+        return type.toDelivery(id, type.toLocalPayload(request), gateway.tellReplyTo(), null, trace)
+                .withPurpose(Purpose.PIPE_RESULT)
+                .withContext(ofPipe);
+    }
+
+    @Override
+    public void sendPipeResult(RequestDelivery result) {
+        gateway.asks().requireRunning();
+        route.sendFromHandler(result, null);
     }
 
     private Runnable asDeferredTell(Runnable send) {

@@ -225,6 +225,7 @@ public final class GracefulLeave {
             tellRegion(request.typeName(), ShardRegion.gracefulShutdownInstance());
         } else if (output instanceof Output.RefuseNewWork) {
             conditions.awaitCurrentSenders();
+            node.regions().forEach(region -> region.entities().limitDetachedPipes());
             node.transport().sendPausedTells();
         } else if (output instanceof Output.PassivateEntities) {
             node.runningShards().passivateEntities();

@@ -147,6 +147,8 @@ final class LeaveConditions implements NodeLeave.Conditions {
     @Override
     public boolean hasUndeliveredWork() {
         return routersWithSenders.get() > 0
+                || node.regions().stream()
+                        .anyMatch(region -> !region.entities().detachedPipes().isEmpty())
                 || holdsAny(RequestDelivery::outlivesSender)
                 || node.senderHandOff().isAwaited()
                 || otherMembers(member -> true).stream()

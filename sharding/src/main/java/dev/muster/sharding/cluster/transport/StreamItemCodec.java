@@ -62,7 +62,8 @@ public final class StreamItemCodec {
     private static final int MAX_KIND = 127;
     private static final int MAX_FINGERPRINT_BYTES = 1024;
     /** The purposes in the order of their wire codes. */
-    private static final List<Purpose> PURPOSES = List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION);
+    private static final List<Purpose> PURPOSES =
+            List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION, Purpose.PIPE_RESULT);
 
     private static final List<LeaveStatus.Stage> STAGES = List.of(LeaveStatus.Stage.values());
 
@@ -197,7 +198,11 @@ public final class StreamItemCodec {
                 .writeVarint(request.correlationId());
         if (request.isTell()) {
             WireFields.write(delivery.encodeRequest(protocols), out);
-            writeTrace(delivery, out);
+            if (delivery.isPipeResult()) {
+                out.writeString(delivery.trace()).writeVarint(PURPOSES.indexOf(delivery.purpose()));
+            } else {
+                writeTrace(delivery, out);
+            }
         } else {
             out.writeString(delivery.key() instanceof IdempotencyKey key ? key.text() : "");
         }
@@ -218,15 +223,18 @@ public final class StreamItemCodec {
         IdempotencyKey key = keyText.isEmpty() ? null : new IdempotencyKey(keyText, 0);
         RequestDelivery delivery =
                 new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, readTrace(in, end));
-        return new StreamItem.HandedBack(shard, epoch, delivery.withContext(context), correlationId);
+        return new StreamItem.HandedBack(
+                shard, epoch, delivery.withContext(context).withPurpose(readPurpose(in, end)), correlationId);
     }
 
     /**
      * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint and the time left for all
-     * attempts. An ask without a key has its purpose in place of the last two.
+     * attempts. An ask without a key has its purpose in place of the last two. So has the result of a pipe, whose timeout
+     * is ignored.
      */
     private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
-        long remainingMillis = delivery.replyTo().remainingMillis();
+        long remainingMillis =
+                delivery.isPipeResult() ? Integer.MAX_VALUE : delivery.replyTo().remainingMillis();
         if (remainingMillis < 0) {
             writeTrace(delivery, out);
         } else {
@@ -256,6 +264,11 @@ public final class StreamItemCodec {
 
     private static String readTrace(FrameReader in, int end) {
         return in.hasMoreInSection(end) ? WireFields.readTrace(in) : TraceContext.NONE;
+    }
+
+    private static Purpose readPurpose(FrameReader in, int end) {
+        long code = in.hasMoreInSection(end) ? in.readVarint() : 0;
+        return code > 0 && code < PURPOSES.size() ? PURPOSES.get((int) code) : Purpose.CALL;
     }
 
     private static void writeKey(@Nullable DeliveryKey key, FrameWriter out) {
@@ -416,14 +429,14 @@ public final class StreamItemCodec {
         if (key instanceof IdempotencyKey keyed && keyed.fingerprint() != null && in.hasMoreInSection(end)) {
             key = keyed.withFingerprint(keyed.fingerprint().withCaller(in.readZigzag()));
         }
-        long purpose = key == null && in.hasMoreInSection(end) ? in.readVarint() : 0;
+        Purpose purpose = key == null ? readPurpose(in, end) : Purpose.CALL;
         in.endSection(end);
         RequestDelivery delivery =
                 new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace).withContext(context);
         handler.onRequest(
                 shard,
                 epoch,
-                purpose > 0 && purpose < PURPOSES.size() ? delivery.withPurpose(PURPOSES.get((int) purpose)) : delivery,
+                delivery.withPurpose(purpose),
                 correlationId,
                 new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
     }

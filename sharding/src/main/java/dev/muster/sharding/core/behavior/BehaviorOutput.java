@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** An action that an {@link EntityBehavior} asks its host to perform. */
@@ -128,8 +129,15 @@ public sealed interface BehaviorOutput {
     /**
      * Starts a pipe. The host calls {@code source} with a sink that passes the result to
      * {@link EntityBehavior#receivePiped}.
+     *
+     * @param onFailure converts a failure to a request; null if the entity starts the work again by itself
      */
-    record Pipe(Consumer<PipeSink> source) implements BehaviorOutput {}
+    record Pipe(Consumer<PipeSink> source, @Nullable Function<? super Throwable, ?> onFailure)
+            implements BehaviorOutput {
+        public Pipe(Consumer<PipeSink> source) {
+            this(source, null);
+        }
+    }
 
     /** Ends the subscription with a key, if there is one, and subscribes to the source unless that is null. */
     record Follow(String key, @Nullable FollowedSource<?> source) implements BehaviorOutput {}

@@ -195,7 +195,8 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     @Override
     public <T> void pipe(
             CompletionStage<T> stage, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure) {
-        addOutput(new BehaviorOutput.Pipe(pipe -> stage.whenComplete(forwardToPipe(pipe, request, onFailure))));
+        addOutput(new BehaviorOutput.Pipe(
+                pipe -> stage.whenComplete(forwardToPipe(pipe, request, onFailure)), onFailure));
         if (!(stage instanceof PendingAsk)) { // Any other stage may be running already.
             behavior.sideEffects().markActedOutside();
         }
@@ -205,7 +206,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     public <T> void pipeBlocking(
             Callable<T> work, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure) {
         addOutput(new BehaviorOutput.Pipe(
-                pipe -> PipeCalls.startBlocking(pipe, "", work, forwardToPipe(pipe, request, onFailure))));
+                pipe -> PipeCalls.startBlocking(pipe, "", work, forwardToPipe(pipe, request, onFailure)), onFailure));
     }
 
     @Override

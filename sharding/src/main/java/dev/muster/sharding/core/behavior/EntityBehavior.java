@@ -218,6 +218,12 @@ public final class EntityBehavior {
         return environment.entityRef(type, entityId, this);
     }
 
+    /** Returns the reference through which the results of this entity's pipes follow it. Thread safe. */
+    @SuppressWarnings({"unchecked", "rawtypes"}) // The class is that of this entity.
+    public PipeTarget pipeTarget(Class<?> entityClass) {
+        return (PipeTarget) reference((Class) entityClass, id());
+    }
+
     /** Returns the host's wall-clock time, which is simulated in tests. */
     public Instant now() {
         if (environment == null) {

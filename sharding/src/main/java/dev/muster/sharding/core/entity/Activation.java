@@ -303,7 +303,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case REFUSE_AS_STOPPED -> inputOf(subject).refuse(this, Refusal.STOPPED, null);
             case REFUSE_DURING_BACKOFF -> inputOf(subject).refuse(this, Refusal.BACKING_OFF, null);
             case REFUSE_WITHOUT_LEASE -> inputOf(subject).refuse(this, Refusal.AWAITING_LEASE, null);
-            case COUNT_AS_UNDELIVERED -> discardIfPipeResult(inputOf(subject));
+            case DETACH_RESULT -> discardIfPipeResult(inputOf(subject));
             case REFUSE_QUEUED_AS_START_FAILED -> refuseQueued(Refusal.START_FAILED, causeOf(subject));
             case REFUSE_QUEUED_AS_STOPPED -> refuseQueued(Refusal.STOPPED, null);
             case REFUSE_QUEUED_DURING_BACKOFF -> forEachQueued(this::dispatch);
@@ -408,7 +408,11 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                     perform(lifecycle().onEvictionConfirmed(conditions));
                 }
             }
-            case DRAIN -> perform(lifecycle().onDrainChecked(!requireInstance().drain(), conditions));
+            case DRAIN ->
+                perform(
+                        shard().isStopping() && conditions.isPastStopDeadline() && abandonWork()
+                                ? lifecycle().onWorkAbandoned()
+                                : lifecycle().onDrainChecked(!requireInstance().drain(), conditions));
             case RETRY_PASSIVATION_LATER -> tellAfter(DRAIN_POLL_INTERVAL, Control.PASSIVATE);
             case START_GRACE_PERIOD -> getOrCreateQueue().startHandOffGracePeriod();
             case STORE_DELIVERY_PROGRESS -> {
@@ -766,6 +770,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         if (left != null) {
             left.stash().forEach(Activation::discardIfPipeResult);
         }
+        forEachFeature(EntityFeature::onMailboxClosed);
         updateCharge();
         host.onClosed().accept(this);
     }

@@ -13,6 +13,7 @@ import dev.muster.sharding.core.storage.EntityStorage.EncodedWrite;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -326,7 +327,7 @@ final class Commit {
         for (int index = members.size() - 1; index >= 0; index--) {
             Member member = members.get(index);
             boolean hasFailed = member.result() == null || (mayBeStored && member.isWrite());
-            if (hasFailed && !(member.turn() instanceof RequestTurn request && tryRepeat(request, failure))) {
+            if (hasFailed && !tryRepeat(member.turn(), failure)) {
                 failed.add(0, member.turn());
             } else if ((mayBeOvertaken && !member.isWrite()) || mustNotRunAgain(member.turn())) {
                 refused.add(0, member.turn());
@@ -342,13 +343,13 @@ final class Commit {
         return failed;
     }
 
-    private boolean tryRepeat(RequestTurn turn, Failure failure) {
-        return turn.canAwaitStore()
+    private boolean tryRepeat(Turn turn, Failure failure) {
+        RequestDelivery tell = turn.asRepeatableTell();
+        return tell != null
                 && switch (failure) {
                     case NOT_STARTED -> true;
                     // A restart for an erasure that has been stored would revive the entity.
-                    case UNCLEAR ->
-                        !isErasure() && hasWriteFence() && mailbox.tryAwaitRecovery(turn.delivery(), versionBefore);
+                    case UNCLEAR -> !isErasure() && hasWriteFence() && mailbox.tryAwaitRecovery(tell, versionBefore);
                     case FINAL -> false;
                 };
     }
@@ -376,7 +377,8 @@ final class Commit {
     boolean hasTell() {
         return members.stream()
                 .anyMatch(member -> member.turn() instanceof RequestTurn request
-                        && request.delivery().isTell());
+                        ? request.delivery().isTell()
+                        : member.turn().asRepeatableTell() != null);
     }
 
     void awaitErasureCheck() {

@@ -48,6 +48,8 @@ public interface EntityFeature {
         REPLY,
         /** A hand-off has to wait a little longer. */
         HAND_OFF_DELAY,
+        /** The instance may have started the work of earlier ones again, so the results of their pipes are dropped. */
+        ONLY_OWN_RESULTS,
         /** The entity has to write its delivery state before its next input. */
         WRITE,
         /** The current turn cannot share its commit with others. */
@@ -92,6 +94,14 @@ public interface EntityFeature {
     default boolean needs(Need need) {
         return false;
     }
+
+    /** Ends the work that has delayed a hand-off until the stop deadline. Returns whether the entity still has to learn of that. */
+    default boolean abandonWork() {
+        return false;
+    }
+
+    /** Is called for a feature that has outlived the last instance, when the mailbox has closed. */
+    default void onMailboxClosed() {}
 
     /** Is called first when the instance stops, before its open turns are ended. */
     default void onStopping() {}

@@ -124,6 +124,11 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
                         context, () -> behavior.checkRequest(request, context));
     }
 
+    /** See {@link EntityStorage#isErased}. */
+    public boolean isErased() {
+        return storage.isErased();
+    }
+
     /** Returns the entity's entry in the wake-up schedule. Must not be called during the recovery. */
     public WakeupEntry wakeup() {
         if (wakeup == null) {
@@ -270,6 +275,11 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         recovery = null;
         if (failure != null) {
             return failure;
+        }
+        for (BehaviorOutput output : turn.outputs()) {
+            if (output instanceof BehaviorOutput.Send) {
+                featureFor(output); // Its handler may start the work of an earlier activation again.
+            }
         }
         mailbox.forEachFeature(feature -> feature.onActivated(turn.outputs()));
         FailedMessages failedMessages = mailbox.failedMessagesIfPresent();

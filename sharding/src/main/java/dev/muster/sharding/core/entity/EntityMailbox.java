@@ -437,6 +437,15 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         }
     }
 
+    /** See {@link EntityFeature#abandonWork}. */
+    final boolean abandonWork() {
+        boolean isPending = false;
+        for (EntityFeature feature : features) {
+            isPending |= feature.abandonWork();
+        }
+        return isPending;
+    }
+
     final void closeFeatures() {
         for (int index = 0; index < features.length; index++) {
             if (!features[index].close()) {

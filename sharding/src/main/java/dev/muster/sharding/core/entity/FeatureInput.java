@@ -26,7 +26,7 @@ public interface FeatureInput {
         return false;
     }
 
-    /** Is called instead of {@link #handle} if the input is a pipe's result, and no instance can receive it. */
+    /** Is called instead of {@link #handle} if the input is a pipe's result, and no instance of this activation can receive it. */
     default void discard() {}
 
     /** Is called instead of {@link #handle} if the input is a {@link Input.Request} and the entity cannot start. */

@@ -62,6 +62,7 @@ public final class LocalEntities {
     private final Semaphore wakeupPermits = new Semaphore(MAX_CONCURRENT_WAKEUPS);
     private final Queue<StoppingShard> stoppingShards = new ConcurrentLinkedQueue<>();
     private final AtomicInteger waitingTells = new AtomicInteger();
+    private final DetachedPipes detachedPipes = new DetachedPipes();
     private volatile long coarseNanos;
 
     /** A shard whose entities are being passivated, with a live view of those that are left. */
@@ -165,7 +166,16 @@ public final class LocalEntities {
         return storage.open(entity, system, budget);
     }
 
-    Executor executor() {
+    public DetachedPipes detachedPipes() {
+        return detachedPipes;
+    }
+
+    /** Starts the time that a leaving node gives the pipes of entities that have moved away. */
+    public void limitDetachedPipes() {
+        scheduleOnce(typeContext.settings().stopDeadline(), detachedPipes::expire);
+    }
+
+    public Executor executor() {
         return executor;
     }
 
@@ -173,7 +183,7 @@ public final class LocalEntities {
         return blockingCalls.start(pool, call);
     }
 
-    Cancellable scheduleOnce(Duration delay, Runnable task) {
+    public Cancellable scheduleOnce(Duration delay, Runnable task) {
         return system.scheduler().scheduleOnce(delay, task, entityDispatcher);
     }
 

@@ -77,6 +77,10 @@ public final class RequestAdmission {
             instance.awaitArchive(delivery, key);
             return;
         }
+        if (delivery.isPipeResult()) {
+            handlePipeResult(delivery, instance);
+            return;
+        }
         String overloadReason = instance.behavior().overloadReason();
         if (overloadReason != null && delivery.key() == null) {
             rejectOverloaded(delivery, overloadReason);
@@ -98,6 +102,20 @@ public final class RequestAdmission {
             }
         } else if (admitKeyed(delivery, request, instance, overloadReason)
                 && (followsAcceptedRequest(delivery, instance) || passesCheck(delivery, request, instance))) {
+            newTurn(delivery, request, instance).handle(request);
+        }
+    }
+
+    /** The entity has accepted this work earlier, so neither its check nor its limit of pipes applies. */
+    private void handlePipeResult(RequestDelivery delivery, EntityInstance instance) {
+        if (instance.isErased() || instance.mailbox().needs(EntityFeature.Need.ONLY_OWN_RESULTS)) {
+            counters.undeliveredRequests.increment();
+            return;
+        }
+        Object request = delivery.request() instanceof EncodedValue encoded
+                ? decodeOrReject(delivery, encoded, instance.mailbox())
+                : delivery.request();
+        if (request != null) {
             newTurn(delivery, request, instance).handle(request);
         }
     }

@@ -37,7 +37,8 @@ final class RequestInput extends Mailbox.MessageNode {
     @Override
     public Input exactKind(LocalEntities entities) {
         boolean isRead = delivery.key() instanceof OutboxMessageKey
-                || (delivery.key() == null && (delivery.isQuery() || entities.isQuery(delivery.request())));
+                || (delivery.key() == null
+                        && (delivery.isQuery() || delivery.isPipeResult() || entities.isQuery(delivery.request())));
         return isRead ? Input.Request.READ : kind();
     }
 
@@ -106,7 +107,7 @@ final class RequestInput extends Mailbox.MessageNode {
 
     @Override
     public boolean needsOnActivate() {
-        return delivery.key() == null || delivery.key() instanceof WatchKey;
+        return (delivery.key() == null && !delivery.isPipeResult()) || delivery.key() instanceof WatchKey;
     }
 
     @Override

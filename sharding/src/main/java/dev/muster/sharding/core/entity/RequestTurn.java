@@ -170,8 +170,13 @@ public final class RequestTurn extends Turn {
                 || (outputs().size() > 1 && outputs().stream().anyMatch(BehaviorOutput.Pipe.class::isInstance));
     }
 
+    @Override
+    protected @Nullable RequestDelivery asRepeatableTell() {
+        return canAwaitStore() ? delivery : null;
+    }
+
     /** Returns whether this is a tell whose handler may run again if its write has had no effect. */
-    boolean canAwaitStore() {
+    private boolean canAwaitStore() {
         return !(replyTo() instanceof ActivationTell)
                 && instance()
                         .mailbox()

@@ -10,8 +10,10 @@ import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -225,9 +227,14 @@ public class Turn {
         return false;
     }
 
-    /** Makes the input the oldest waiting one again. Only a turn that can share a {@link Commit} supports this. */
+    /** Returns the input as a tell if its handler may run again after a write that has had no effect, and otherwise null. */
+    protected @Nullable RequestDelivery asRepeatableTell() {
+        return null;
+    }
+
+    /** Makes the input the oldest waiting one again. It must be a request or {@link #asRepeatableTell}. */
     void putBack() {
-        throw new AssertionError(getClass().getName() + " cannot have been in a group");
+        instance.mailbox().putBack(Objects.requireNonNull(asRepeatableTell()));
     }
 
     /** Passes a reply, a rejection or a failure to the sender. */

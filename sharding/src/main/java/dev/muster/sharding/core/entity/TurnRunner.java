@@ -161,7 +161,7 @@ final class TurnRunner {
         } else {
             hasIgnoredFailure = true;
             turn.runInContext(() -> {
-                LOG.warn("A pipe that {} started before its restart failed", mailbox.label(), cause);
+                LOG.warn("A pipe of {} failed, and the entity continues without a restart", mailbox.label(), cause);
                 return cause;
             });
         }

@@ -182,7 +182,7 @@ public final class Lifecycle {
     private List<Output> receiveWhileInactive(Input input, Conditions conditions) {
         purpose = revives(input) ? Purpose.SERVE : Purpose.PROBE;
         if (input == OwnWork.PIPE_RESULT) {
-            return List.of(Output.COUNT_AS_UNDELIVERED);
+            return List.of(Output.DETACH_RESULT);
         }
         boolean needsInstance =
                 isRouted(input) || revives(input) || input == OwnWork.WAKEUP || input == Control.RESUME_ERASURE;
@@ -207,7 +207,7 @@ public final class Lifecycle {
             return input == Control.ACTIVATE ? revive(conditions) : concat(STASH, revive(conditions));
         }
         if (input == OwnWork.PIPE_RESULT && instance != Instance.PREPARED) { // It belongs to an earlier instance.
-            return List.of(Output.COUNT_AS_UNDELIVERED);
+            return List.of(Output.DETACH_RESULT);
         }
         if (input == OwnWork.WAKEUP) {
             return receiveWhileActive(input, conditions);
@@ -252,7 +252,7 @@ public final class Lifecycle {
             return List.of(Output.REFUSE_DURING_BACKOFF);
         }
         if (input == OwnWork.PIPE_RESULT) {
-            return afterBackoff == Control.ACTIVATE ? STASH : List.of(Output.COUNT_AS_UNDELIVERED);
+            return afterBackoff == Control.ACTIVATE ? STASH : List.of(Output.DETACH_RESULT);
         }
         return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
     }
@@ -276,7 +276,7 @@ public final class Lifecycle {
             return conditions.hasLease() ? concat(STASH, start(conditions)) : List.of(Output.REFUSE_WITHOUT_LEASE);
         }
         if (input == OwnWork.PIPE_RESULT) {
-            return List.of(Output.COUNT_AS_UNDELIVERED);
+            return List.of(Output.DETACH_RESULT);
         }
         return input == OwnWork.WAKEUP ? List.of(Output.RETRY_WAKEUP_LATER) : NONE;
     }
@@ -657,6 +657,11 @@ public final class Lifecycle {
         return hasBackgroundWork && !conditions.isPastStopDeadline()
                 ? List.of(Output.RETRY_PASSIVATION_LATER)
                 : beginPassivation(Control.PASSIVATE, conditions);
+    }
+
+    /** Lets the entity handle the failures of the work that has outlasted the stop deadline, before it passivates. */
+    public List<Output> onWorkAbandoned() {
+        return List.of(Output.RETRY_PASSIVATION_LATER);
     }
 
     /** The passivation stays pending, so that it starts over after the backlog or the write has finished. */

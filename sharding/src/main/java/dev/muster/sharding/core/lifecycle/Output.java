@@ -21,7 +21,8 @@ public enum Output {
     /** Stashes a tell instead. */
     REFUSE_DURING_BACKOFF,
     REFUSE_WITHOUT_LEASE,
-    COUNT_AS_UNDELIVERED,
+    /** Passes the result of a pipe on to a later activation. */
+    DETACH_RESULT,
 
     // For the stash and the backlog.
 
@@ -122,7 +123,7 @@ public enum Output {
     ABORT_LONG_RECOVERY,
     /** Then {@link Lifecycle#onEvictionConfirmed}, unless the entity has become busy. */
     CONFIRM_EVICTION,
-    /** Asks the instance to finish its background work; then {@link Lifecycle#onDrainChecked}. */
+    /** Asks the instance to finish its background work; then {@link Lifecycle#onDrainChecked} or {@link Lifecycle#onWorkAbandoned}. */
     DRAIN,
     /** Sends {@link Input.Control#PASSIVATE} again after a short delay. */
     RETRY_PASSIVATION_LATER,

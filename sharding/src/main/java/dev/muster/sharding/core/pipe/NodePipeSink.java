@@ -1,59 +1,183 @@
 package dev.muster.sharding.core.pipe;
 
+import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.PipeSink;
 import dev.muster.sharding.core.entity.ActiveObservation;
+import dev.muster.sharding.core.entity.DetachedPipes;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.foundation.observation.EntityMdc;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the result of a pipe into the entity's mailbox.
- *
- * @param instanceNumber the {@linkplain PipesAndTimers number} of the instance that started the pipe
- * @param resendInterval the time within which the parked request that started it is resent; null if there is none
- * @param span covers the wait for the pipe; null if it is not traced
- * @param context that of the turn that started the pipe
+ * One pipe, from its start until its entity has the outcome. That is the first of the work's result, its failure and
+ * {@link #abandon}. It goes into the mailbox of the activation that has started the pipe. If that activation ends first
+ * or cannot handle it, the pipe is <em>detached</em>, and a {@link ResultSender} sends the outcome to the entity.
+ * Thread safe.
  */
-record NodePipeSink(
-        EntityInstance instance,
-        PipesAndTimers owner,
-        int instanceNumber,
-        @Nullable Duration resendInterval,
-        @Nullable ObservedActivity span,
-        RequestContext context)
-        implements PipeSink {
+final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
+    private final Origin origin;
+    private final @Nullable Function<? super Throwable, ?> onFailure;
+    private final @Nullable ObservedActivity span;
+
+    private @Nullable Supplier<Object> outcome;
+    private boolean isDetached;
+    private boolean isCanceled;
+    private volatile boolean isAbandoned;
+
+    /**
+     * Where a pipe was started.
+     *
+     * @param instanceNumber the {@linkplain PipesAndTimers number} of the instance
+     * @param resendInterval the time within which the parked request that started it is resent; null if there is none
+     * @param context that of the turn
+     */
+    record Origin(
+            EntityInstance instance,
+            PipesAndTimers owner,
+            int instanceNumber,
+            @Nullable Duration resendInterval,
+            RequestContext context,
+            Cause cause) {}
+
+    /** What has led to a pipe, which determines whether a later instance starts its work again. */
+    enum Cause {
+        /** {@code onActivate}, directly or through a timer, a tell or another pipe. */
+        ACTIVATION,
+        /** A keyed request whose reply is deferred. Its sender resends it. */
+        PARKED_REQUEST,
+        OTHER
+    }
+
+    /**
+     * Creates a pipe that has not been started.
+     *
+     * @param span covers the wait for the pipe; null if it is not traced
+     */
+    NodePipeSink(Origin origin, @Nullable Function<? super Throwable, ?> onFailure, @Nullable ObservedActivity span) {
+        this.origin = origin;
+        this.onFailure = onFailure;
+        this.span = span;
+    }
+
+    Origin origin() {
+        return origin;
+    }
 
     void start(BehaviorOutput.Pipe pipe) {
         runInSpan(() -> pipe.source().accept(this)); // A workflow calls its service here.
     }
 
+    /** Returns false for the pipe of a workflow or a consumer, which repeats the work from its stored state. */
+    boolean needsDelivery() {
+        return onFailure != null && !origin.instance().behavior().resumesOwnWork();
+    }
+
     @Override
     public void accept(Supplier<Object> request) {
-        EntityMailbox mailbox = instance.mailbox();
+        end(request, false);
+    }
+
+    @Override
+    public void abandon() {
+        end(unknownOutcome("has stopped waiting for a pipe, because it is moving or its node is stopping"), true);
+    }
+
+    @Override
+    public void cancel() {
+        synchronized (this) {
+            if (outcome != null || isCanceled) {
+                return;
+            }
+            isCanceled = true;
+        }
         if (span != null) {
-            span.end(Result.SUCCESS, null);
+            span.end(Result.REFUSED, null);
         }
-        Piped result = new Piped(
-                this, request, ObservedActivity.traceContextOf(span), owner.currentInstance(), false, instance);
-        if (mailbox.entities().typeContext().environment().tryRedirectPipeResult(result)) {
-            return;
+        mailbox().entities().detachedPipes().remove(this);
+        PipesAndTimers.countAsUndelivered(this);
+    }
+
+    @Override
+    public String entityId() {
+        return mailbox().entityId();
+    }
+
+    /** Returns what produces the request for a failure whose outcome is unknown. */
+    Supplier<Object> unknownOutcome(String reason) {
+        return () -> Objects.requireNonNull(onFailure)
+                .apply(new EntityFailed(
+                        mailbox().label() + " " + reason + "; the work may have taken effect, or still may"));
+    }
+
+    private void end(Supplier<Object> request, boolean abandons) {
+        boolean wasDetached;
+        synchronized (this) {
+            if (outcome != null || isCanceled) {
+                return;
+            }
+            outcome = request;
+            isAbandoned = abandons;
+            wasDetached = isDetached;
         }
-        owner.onResultQueued(this);
-        if (!mailbox.tell(result)) {
-            result.discard();
+        if (span != null) {
+            span.end(abandons ? Result.FAILED : Result.SUCCESS, null);
         }
+        Piped result = new Piped(this, request, trace(), origin.owner().currentInstance(), false, origin.instance());
+        if (mailbox().entities().typeContext().environment().tryRedirectPipeResult(result)) {
+            mailbox().entities().detachedPipes().remove(this);
+        } else if (wasDetached) {
+            mailbox().entities().executor().execute(() -> new ResultSender(this).send(request));
+        } else {
+            origin.owner().onResultQueued(this);
+            mailbox().tell(result); // A mailbox that closes detaches its pipes.
+        }
+    }
+
+    /** Makes the outcome follow the entity. Must be called at most once, on the thread of its activation. */
+    void detach() {
+        mailbox().entities().detachedPipes().add(this);
+        Supplier<Object> known;
+        synchronized (this) {
+            isDetached = true;
+            known = outcome;
+        }
+        if (known != null) {
+            new ResultSender(this).send(known);
+        }
+    }
+
+    synchronized boolean hasEnded() {
+        return outcome != null;
+    }
+
+    boolean isAbandoned() {
+        return isAbandoned;
+    }
+
+    boolean isObsolete() {
+        return origin.owner().isObsolete(origin.instanceNumber(), origin.resendInterval() != null);
+    }
+
+    String trace() {
+        return ObservedActivity.traceContextOf(span);
+    }
+
+    EntityMailbox mailbox() {
+        return origin.instance().mailbox();
     }
 
     @Override
     public Runnable runBlocking(String pool, Runnable work) {
-        EntityMailbox mailbox = instance.mailbox();
+        EntityMailbox mailbox = mailbox();
         return mailbox.entities().startBlockingCall(pool, () -> {
             EntityMdc mdc = EntityMdc.enter(mailbox);
             try {
@@ -66,13 +190,13 @@ record NodePipeSink(
 
     @Override
     public boolean isInstanceStopped() {
-        return instance.isClosed();
+        return origin.instance().isClosed();
     }
 
     private void runInSpan(Runnable work) {
-        instance.mailbox()
+        mailbox()
                 .runInContext(
-                        context,
+                        origin.context(),
                         () -> ActiveObservation.of(span).runInScope(() -> {
                             work.run();
                             return work;

@@ -1,13 +1,18 @@
 package dev.muster.sharding.core.pipe;
 
+import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.entity.EntityFeature;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.FeatureInput;
 import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.lifecycle.Input;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The mailbox message for a completed pipe: where it was started, the request that it produced, and its trace
@@ -36,58 +41,85 @@ public record Piped(
 
     @Override
     public boolean isObsolete() {
-        return sink.owner().isObsolete(sink.instanceNumber(), sink.resendInterval() != null);
+        return sink.isObsolete();
     }
 
-    /** A workflow or a consumer repeats the work from its stored state, so it has lost nothing. */
     @Override
     public void discard() {
-        if (!countedBy.behavior().resumesOwnWork()) {
-            countedBy.mailbox().entities().counters().undeliveredRequests.increment();
-        }
+        sink.origin().owner().detach(sink);
     }
 
     @Override
     public void handle(EntityInstance instance) {
         EntityMailbox mailbox = instance.mailbox();
-        sink.owner().onResultDequeued(sink);
-        Duration resendInterval = sink.resendInterval();
+        sink.origin().owner().onResultDequeued(sink);
+        Duration resendInterval = sink.origin().resendInterval();
         if (isObsolete()) {
             discard();
         } else if (resendInterval != null && !hasAwaitedResend && sink.isInstanceStopped()) {
             // Its parked request may be about to start the work again.
-            sink.instance()
-                    .mailbox()
-                    .tellAfter(resendInterval, new Piped(sink, request, trace, numberAtArrival, true, countedBy));
+            sink.mailbox().tellAfter(resendInterval, new Piped(sink, request, trace, numberAtArrival, true, countedBy));
         } else if (!mailbox.hasLease()) {
             mailbox.tellAfter(NO_LEASE_DELAY, this);
         } else {
-            sink.owner().onPipeEnded(this);
+            sink.origin().owner().onPipeEnded(this);
             if (countedBy != instance) { // Otherwise it would end the wait for one of this instance's own pipes.
                 instance.behavior().markPipePendingAgain();
             }
             ResultTurn turn = new ResultTurn(instance, this);
-            turn.perform(turn.runHandler(
-                    Piped.class,
-                    trace,
-                    sink.context(),
-                    () -> instance.behavior().receivePiped(turn::produceRequest)));
+            turn.perform(turn.runHandler(Piped.class, trace, sink.origin().context(), turn::receive));
         }
     }
 
     private static final class ResultTurn extends Turn {
         private final Piped result;
         private boolean hasRequest;
+        private @Nullable Object produced;
+        private boolean hasActedOutside;
+        private @Nullable RequestDelivery tell;
 
         ResultTurn(EntityInstance instance, Piped result) {
             super(instance, result);
             this.result = result;
         }
 
-        Object produceRequest() {
-            Object produced = result.request.get();
-            hasRequest = true;
-            return produced;
+        List<BehaviorOutput> receive() {
+            List<BehaviorOutput> outputs = instance().behavior().receivePiped(() -> {
+                produced = result.request.get();
+                hasRequest = true;
+                return produced;
+            });
+            hasActedOutside = instance().behavior().sideEffects().hasActedOutside();
+            return outputs;
+        }
+
+        @Override
+        protected @Nullable RequestDelivery asRepeatableTell() {
+            if (tell == null
+                    && produced != null
+                    && !hasActedOutside
+                    && PipesAndTimers.followsEntity(result.sink)
+                    && !instance().mailbox().shard().isStopped()) {
+                try {
+                    tell = new ResultSender(result.sink).toTell(produced);
+                } catch (UnserializableMessage unserializable) {
+                    return null;
+                }
+            }
+            return tell;
+        }
+
+        @Override
+        protected void onLeaseLost() {
+            RequestDelivery again = asRepeatableTell();
+            if (again != null) {
+                new ResultSender(result.sink).offer(again);
+            }
+        }
+
+        @Override
+        protected void onWriteFailed(String description, Throwable cause) {
+            PipesAndTimers.countAsUndelivered(result.sink);
         }
 
         /**
@@ -96,13 +128,17 @@ public record Piped(
          */
         @Override
         protected boolean failsInstance() {
+            if (!hasRequest && result.sink.isAbandoned()) {
+                return false; // It is about to passivate, and a restart could start the work again.
+            }
             return hasRequest
-                    || result.numberAtArrival == result.sink.owner().currentInstance()
+                    || result.numberAtArrival == result.sink.origin().owner().currentInstance()
                     || instance().mailbox().needs(EntityFeature.Need.REPLY);
         }
 
         @Override
         protected void retryLater(RuntimeException reason) {
+            result.sink.origin().owner().track(result.sink);
             instance().behavior().markPipePendingAgain();
             instance()
                     .mailbox()

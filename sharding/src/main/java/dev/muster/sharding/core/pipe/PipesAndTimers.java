@@ -17,11 +17,15 @@ import dev.muster.sharding.core.entity.ShardContext;
 import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
+import dev.muster.sharding.core.pipe.NodePipeSink.Cause;
 import dev.muster.sharding.core.pipe.RunningTimers.TimerFired;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +33,10 @@ import org.jspecify.annotations.Nullable;
  * Runs the pipes and timers of an entity. Timers end with their instance. The result of a pipe outlives a failure of
  * its instance, unless the entity has been erased or the work has been started again, so this feature serves all
  * instances of an activation and numbers them. Without a node lease, timers and results wait. So do the
- * timers of a node that is finishing its last requests, unless a caller may be waiting for one. Not thread safe.
+ * timers of a node that is finishing its last requests, unless a caller may be waiting for one.
+ *
+ * <p>A move waits briefly for pipes, and then {@linkplain NodePipeSink detaches} them. It waits until the stop deadline
+ * only for a pipe whose result {@linkplain #isPinned cannot follow the entity}, and then fails that pipe. Not thread safe.
  */
 public final class PipesAndTimers implements EntityFeature {
     public static final Type TYPE = new Type(
@@ -37,13 +44,20 @@ public final class PipesAndTimers implements EntityFeature {
                     || output instanceof Schedule
                     || output instanceof Repeat
                     || output instanceof Cancel
-                    || output instanceof Erase,
+                    || output instanceof Erase
+                    || output instanceof BehaviorOutput.Send,
             instance -> new PipesAndTimers(instance.mailbox()));
 
     private final EntityMailbox mailbox;
 
     /** The latest pipe that has ended in time for a move, while its result is queued, possibly behind a slow handler. */
     private final AtomicReference<@Nullable NodePipeSink> queuedResult = new AtomicReference<>();
+
+    /** The pipes of all instances whose outcomes the entity has not handled. Any thread may read it under its lock. */
+    private final Set<NodePipeSink> pending = new LinkedHashSet<>(2);
+
+    /** Whether the stop deadline has passed, so that a pipe that a failure's handler starts does not delay the stop again. */
+    private boolean hasAbandonedPipes;
 
     private volatile int currentInstance;
 
@@ -58,7 +72,7 @@ public final class PipesAndTimers implements EntityFeature {
     private @Nullable ParkedCalls calls;
     private boolean hasStartedParkedPipe;
 
-    /** The instance's behavior, once it has started a pipe that a move would lose. */
+    /** The instance's behavior, once it has started a pipe for which a move waits. */
     private @Nullable EntityBehavior pipeOwner;
 
     /** When the wait of a stopping shard was last extended, if it was. */
@@ -72,6 +86,11 @@ public final class PipesAndTimers implements EntityFeature {
 
     /** The same for a message, which may be a tell to the entity itself. */
     private boolean mayRestartByTell;
+
+    private boolean hasActivationTimer;
+
+    /** Whether {@code onActivate} has led to a pipe, which may repeat the work of an earlier instance. */
+    private boolean hasRestartedWork;
 
     private PipesAndTimers(EntityMailbox mailbox) {
         this.mailbox = mailbox;
@@ -97,6 +116,7 @@ public final class PipesAndTimers implements EntityFeature {
             }
         } else if (output instanceof Erase) { // An erasure that fails counts too, because it may have committed.
             firstValidInstance = currentInstance + 1;
+            mailbox.entities().detachedPipes().cancel(mailbox.entityId());
         }
     }
 
@@ -109,11 +129,14 @@ public final class PipesAndTimers implements EntityFeature {
 
     private void startPipe(Pipe pipe, Turn turn) {
         boolean isOneWay = turn.replyTo().isOneWay();
-        if ((mayRestartByTimer && turn.input() instanceof TimerFired)
-                || (mayRestartByTell && turn.isFromCaller() && isOneWay)) {
+        boolean isTell = isOneWay
+                && turn instanceof RequestTurn request
+                && turn.isFromCaller()
+                && !request.delivery().isPipeResult();
+        if ((mayRestartByTimer && turn.input() instanceof TimerFired) || (mayRestartByTell && isTell)) {
+            onWorkRestarted();
             mayRestartByTimer = false;
             mayRestartByTell = false;
-            firstValidInstance = Math.max(firstValidInstance, currentInstance);
         }
         if (!turn.instance().behavior().resumesOwnWork()) {
             pipeOwner = turn.instance().behavior();
@@ -130,18 +153,117 @@ public final class PipesAndTimers implements EntityFeature {
             firstValidParkedInstance = currentInstance;
             resendInterval = turn.isFromCaller() ? RecentOutcomes.CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL;
         }
+        boolean isParked = (isDeferring && turn.keyedId() != null) || (calls != null && calls.isContinuedBy(turn));
+        Cause cause = isParked ? Cause.PARKED_REQUEST : followsActivation(turn) ? Cause.ACTIVATION : Cause.OTHER;
         NodePipeSink sink = new NodePipeSink(
-                turn.instance(),
-                this,
-                currentInstance,
-                resendInterval,
-                turn.observation().beginPipe(),
-                turn.context());
-        if ((isDeferring && turn.keyedId() != null) || (calls != null && calls.isContinuedBy(turn))) {
+                new NodePipeSink.Origin(turn.instance(), this, currentInstance, resendInterval, turn.context(), cause),
+                pipe.onFailure(),
+                turn.observation().beginPipe());
+        if (isParked) {
             calls = calls == null ? new ParkedCalls() : calls;
             calls.onPipeStarted(sink);
         }
+        track(sink);
         sink.start(pipe);
+    }
+
+    private void onWorkRestarted() {
+        hasRestartedWork = true;
+        firstValidInstance = Math.max(firstValidInstance, currentInstance);
+        mailbox.entities().detachedPipes().cancel(mailbox.entityId());
+    }
+
+    private boolean followsActivation(Turn turn) {
+        return turn.input() == null
+                || turn.replyTo() instanceof ActivationTell
+                || (hasActivationTimer && turn.input() instanceof TimerFired)
+                || (turn.input() instanceof Piped earlier
+                        && earlier.sink().origin().cause() == Cause.ACTIVATION);
+    }
+
+    void track(NodePipeSink pipe) {
+        if (pipe.needsDelivery()) {
+            synchronized (pending) {
+                pending.add(pipe);
+            }
+        }
+    }
+
+    private boolean untrack(NodePipeSink pipe) {
+        synchronized (pending) {
+            return pending.remove(pipe);
+        }
+    }
+
+    private List<NodePipeSink> pendingPipes() {
+        synchronized (pending) {
+            return List.copyOf(pending);
+        }
+    }
+
+    /** Returns whether a later activation should get the outcome. A parked request is resent, and starts its work again. */
+    static boolean followsEntity(NodePipeSink pipe) {
+        return pipe.needsDelivery() && pipe.origin().cause() != Cause.PARKED_REQUEST;
+    }
+
+    static void countAsUndelivered(NodePipeSink pipe) {
+        if (pipe.needsDelivery()) {
+            pipe.mailbox().entities().counters().undeliveredRequests.increment();
+        }
+    }
+
+    /** Gives up a pipe whose outcome this activation does not handle. */
+    void detach(NodePipeSink pipe) {
+        if (!untrack(pipe)) {
+            return;
+        }
+        // Without a next owner, each such pipe would activate the entity again, which could start another.
+        boolean isEndless = hasAbandonedPipes && mailbox.shard().servesOnlyRequests() && !pipe.hasEnded();
+        if (followsEntity(pipe) && !pipe.isObsolete() && !isEndless) {
+            pipe.detach();
+        } else {
+            countAsUndelivered(pipe);
+        }
+    }
+
+    @Override
+    public void onMailboxClosed() {
+        pendingPipes().forEach(this::detach);
+    }
+
+    /**
+     * Returns whether a move has to wait for a pipe, because there is no next owner, or because that would start the work
+     * again for a parked request, or would drop the result. Thread safe; the result may be stale.
+     */
+    private boolean isPinned(NodePipeSink pipe) {
+        if (pipe.isObsolete()) {
+            return false;
+        }
+        Cause cause = pipe.origin().cause();
+        return mailbox.shard().servesOnlyRequests()
+                || (cause == Cause.PARKED_REQUEST && !pipe.isInstanceStopped())
+                || (cause == Cause.OTHER && hasRestartedWork)
+                || pipe.origin().instance().isErased();
+    }
+
+    private boolean hasPinnedPipe() {
+        synchronized (pending) {
+            return pending.stream().anyMatch(this::isPinned);
+        }
+    }
+
+    /** The wait for the failures is limited too, because a handler's write may be postponed without end. */
+    @Override
+    public boolean abandonWork() {
+        if (!hasAbandonedPipes) {
+            hasAbandonedPipes = true;
+            pendingPipes().stream().filter(this::isPinned).forEach(NodePipeSink::abandon);
+        }
+        long deadlineNanos =
+                mailbox.entities().typeContext().settings().stopDeadline().toNanos();
+        return mailbox.shard().stoppingForNanos()
+                        < deadlineNanos + Math.max(deadlineNanos, ShardContext.HAND_OFF_GRACE_NANOS)
+                && pendingPipes().stream().anyMatch(NodePipeSink::isAbandoned);
     }
 
     /**
@@ -151,10 +273,13 @@ public final class PipesAndTimers implements EntityFeature {
     @Override
     public void onActivated(List<BehaviorOutput> outputs) {
         for (BehaviorOutput output : outputs) {
-            firstValidInstance = output instanceof Pipe ? currentInstance : firstValidInstance;
+            if (output instanceof Pipe && !hasRestartedWork) {
+                onWorkRestarted();
+            }
             mayRestartByTimer |= output instanceof Schedule || output instanceof Repeat;
             mayRestartByTell |= output instanceof BehaviorOutput.Send;
         }
+        hasActivationTimer = mayRestartByTimer;
     }
 
     void onTimerFired(EntityInstance instance, TimerFired timer) {
@@ -185,15 +310,16 @@ public final class PipesAndTimers implements EntityFeature {
                 () -> instance.behavior().receive(request)));
     }
 
-    private void extendWait(int pending) {
-        fewestPending = pending;
+    private void extendWait(int count) {
+        fewestPending = count;
         extendedAtNanos = OptionalLong.of(mailbox.platform().nanoTime());
     }
 
     void onPipeEnded(Piped result) {
-        int pending = pipeOwner == null || !mailbox.shard().isStopping() ? 0 : pipeOwner.pendingPipeCount();
-        if (pending > 1 && pending < fewestPending) {
-            extendWait(pending);
+        untrack(result.sink());
+        int count = pipeOwner == null || !mailbox.shard().isStopping() ? 0 : pipeOwner.pendingPipeCount();
+        if (count > 1 && count < fewestPending) {
+            extendWait(count);
         }
         if (calls != null) {
             calls.onPipeEnded(result.sink(), result);
@@ -256,11 +382,14 @@ public final class PipesAndTimers implements EntityFeature {
         queuedResult.compareAndSet(pipe, null);
     }
 
-    /** Passivation would end the timers, and lose the results of the pipes. */
+    /** Passivation would end the timers. */
     @Override
     public boolean needs(Need need) {
         if (need == Need.HAND_OFF_DELAY) {
-            return shouldAwaitPipe();
+            return shouldAwaitPipe() || (mailbox.shard().isStopping() && hasPinnedPipe());
+        }
+        if (need == Need.ONLY_OWN_RESULTS) {
+            return hasRestartedWork;
         }
         RunningTimers running = timers;
         return need == Need.RECENT_USE && running != null && !running.isEmpty();
@@ -277,6 +406,8 @@ public final class PipesAndTimers implements EntityFeature {
         calls = null;
         pipeOwner = null;
         hasStartedParkedPipe = false;
+        hasActivationTimer = false;
+        hasRestartedWork = false;
         mayRestartByTimer = false;
         mayRestartByTell = false;
         return true;

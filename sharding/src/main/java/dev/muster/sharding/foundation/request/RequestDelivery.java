@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param trace the request's {@link TraceContext}
  * @param payloadBytes the estimated memory of the request itself
  * @param context the sender's context
- * @param purpose what the sender has declared about an ask without a key
+ * @param purpose what the sender has declared about a request without a key
  * @param sender the entity that has sent the request, if any; it is not sent to other nodes
  */
 public record RequestDelivery(
@@ -33,13 +33,15 @@ public record RequestDelivery(
         RequestContext context,
         Purpose purpose,
         @Nullable EntityName sender) {
-    /** Why an ask is sent. */
+    /** Why a request is sent. */
     public enum Purpose {
         CALL,
         /** A read, which does not revive an erased entity. */
         QUERY,
         /** Muster's own supervision of a workflow, such as an operator's repair, which the entity's check does not see. */
-        SUPERVISION
+        SUPERVISION,
+        /** A tell with the outcome of a pipe that an earlier instance of the entity has started. */
+        PIPE_RESULT
     }
 
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
@@ -132,6 +134,10 @@ public record RequestDelivery(
 
     public boolean isTell() {
         return replyTo.isOneWay();
+    }
+
+    public boolean isPipeResult() {
+        return purpose == Purpose.PIPE_RESULT;
     }
 
     public boolean isQuery() {

@@ -141,6 +141,14 @@ public final class SimulatedShard {
         return true;
     }
 
+    /** Describes the pipes that have outlived their entity's activation, if there are any. */
+    Optional<String> describeDetachedPipes() {
+        return entities.detachedPipes().isEmpty()
+                ? Optional.empty()
+                : Optional.of("an entity of " + typeContext.typeName()
+                        + " has stopped while it waits for a stage that has not completed");
+    }
+
     boolean isHandingOff() {
         return isHandingOff;
     }

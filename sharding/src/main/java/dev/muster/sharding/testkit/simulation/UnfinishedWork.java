@@ -129,6 +129,7 @@ public final class UnfinishedWork {
     }
 
     private void inspectMemory(SimulatedNode node) {
+        node.startedShards().forEach(shard -> shard.describeDetachedPipes().ifPresent(descriptions::add));
         descriptions.addAll(node.describePendingAsks());
         for (SimulatedShard shard : node.startedShards()) {
             if (shard.isHandingOff()) {

@@ -36,6 +36,28 @@ class StreamItemCodecTest {
         assertThat(query).startsWith(plain).hasSize(plain.length + 1);
     }
 
+    @Test
+    void the_mark_of_a_pipe_result_follows_the_fields_of_a_tell_and_survives_a_hand_back() {
+        RequestDelivery tell = ASK.withReplyTo(ReplyTo.IGNORE);
+        RequestDelivery result = tell.withPurpose(RequestDelivery.Purpose.PIPE_RESULT);
+        List<StreamItem.HandedBack> returned = new ArrayList<>();
+        StreamItemCodec.Handler handler = (StreamItemCodec.Handler) Proxy.newProxyInstance(
+                StreamItemCodec.class.getClassLoader(),
+                new Class<?>[] {StreamItemCodec.Handler.class},
+                (proxy, method, arguments) -> returned.add((StreamItem.HandedBack) arguments[0]));
+
+        StreamItemCodec.readReassembled(
+                StreamItemCodec.write(new StreamItem.HandedBack(1, 1, result, 0), null), handler);
+
+        assertThat(returned.get(0).delivery().isPipeResult()).isTrue();
+        assertThat(transmit(result).isPipeResult()).isTrue();
+        assertThat(transmit(tell).isPipeResult()).isFalse();
+        assertThat(StreamItemCodec.write(new StreamItem.Request(1, 1, result), null)
+                        .bytes())
+                .startsWith(StreamItemCodec.write(new StreamItem.Request(1, 1, tell), null)
+                        .bytes());
+    }
+
     private static RequestDelivery transmit(RequestDelivery delivery) {
         List<RequestDelivery> received = new ArrayList<>();
         StreamItemCodec.Handler handler = (StreamItemCodec.Handler) Proxy.newProxyInstance(

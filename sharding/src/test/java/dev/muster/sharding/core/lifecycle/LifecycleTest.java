@@ -19,8 +19,8 @@ import static dev.muster.sharding.core.lifecycle.Output.CLEAR_QUEUE;
 import static dev.muster.sharding.core.lifecycle.Output.CLOSE_INSTANCE;
 import static dev.muster.sharding.core.lifecycle.Output.COMPLETE_ERASURE;
 import static dev.muster.sharding.core.lifecycle.Output.COMPLETE_WRITE;
-import static dev.muster.sharding.core.lifecycle.Output.COUNT_AS_UNDELIVERED;
 import static dev.muster.sharding.core.lifecycle.Output.CREATE_INSTANCE;
+import static dev.muster.sharding.core.lifecycle.Output.DETACH_RESULT;
 import static dev.muster.sharding.core.lifecycle.Output.DRAIN;
 import static dev.muster.sharding.core.lifecycle.Output.ERASE_FROM_REMEMBERED;
 import static dev.muster.sharding.core.lifecycle.Output.FAIL_REJECTED_WRITE;
@@ -185,7 +185,7 @@ class LifecycleTest {
     void the_continuations_of_an_earlier_instance_start_nothing() {
         assertThat(entity.receive(CONTINUATION)).isEmpty();
         assertThat(entity.receive(REFRESH)).isEmpty();
-        assertThat(entity.receive(PIPE_RESULT)).containsExactly(COUNT_AS_UNDELIVERED);
+        assertThat(entity.receive(PIPE_RESULT)).containsExactly(DETACH_RESULT);
     }
 
     @Test

@@ -1,0 +1,215 @@
+package dev.muster.sharding;
+
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Covers that a pipe ends in its result or its failure, whatever happens to its entity meanwhile. */
+@Tag("extended")
+class PipeOutcomesTest {
+    private final List<CompletableFuture<String>> calls = new ArrayList<>();
+    private final ClusterKit app = ClusterKit.of(ClusterKit.application().entity(Job.class, () -> new Job(this)), 1);
+    private final EntityRef<Job> job = app.entity(Job.class, "a");
+    private boolean callsOnActivate;
+    private int passivations;
+
+    /** Its state lists the outcomes of its calls. */
+    static final class Job extends DurableEntity<Job, String> {
+        record Call() implements Request<Job, Void> {}
+
+        record CallAndReply() implements Request<Job, String> {}
+
+        record Ended(String outcome) implements Request<Job, Void> {}
+
+        record Get() implements Request<Job, String> {}
+
+        record Touch() implements Request<Job, Void> {}
+
+        record Erase() implements Request<Job, Void> {}
+
+        private final PipeOutcomesTest test;
+        private final Waiting<String> callers = new Waiting<>();
+
+        Job(PipeOutcomesTest test) {
+            super("");
+            this.test = test;
+            checkRequests((request, context) -> {
+                if (request instanceof Ended) {
+                    throw new RequestRejected("only a pipe may send this");
+                }
+            });
+            on(Call.class, call -> {
+                call();
+                return save(state()).thenDone();
+            });
+            on(CallAndReply.class, call -> {
+                call();
+                return replyLater(callers);
+            });
+            on(Ended.class, ended -> {
+                callers.replyAll(ended.outcome());
+                return save(state() + ended.outcome()).thenDone();
+            });
+            on(Get.class, get -> reply(state()));
+            on(Touch.class, touch -> save(state()).thenDone());
+            on(Erase.class, erase -> forget().thenDone());
+        }
+
+        private void call() {
+            CompletableFuture<String> call = new CompletableFuture<>();
+            test.calls.add(call);
+            pipe(
+                    call,
+                    Ended::new,
+                    failure -> new Ended(
+                            failure instanceof EntityException typed
+                                    ? typed.outcome().name()
+                                    : failure.getMessage()));
+        }
+
+        @Override
+        protected void onActivate() {
+            if (test.callsOnActivate) {
+                call();
+            }
+        }
+
+        @Override
+        protected void onPassivate() {
+            test.passivations++;
+        }
+    }
+
+    @AfterEach
+    void close() {
+        app.close();
+    }
+
+    /** Moves the entity's shard, and returns how long that has delayed another request. */
+    private Duration move() {
+        int before = passivations;
+        Instant start = app.now();
+        while (passivations == before) {
+            app.injectFaults(InjectedFault.HAND_OFF);
+            start = app.now();
+            app.await(job.ask(new Job.Get(), ofSeconds(60)));
+        }
+        app.stopFaults();
+        app.await(job.ask(new Job.Get(), ofSeconds(60)));
+        return Duration.between(start, app.now());
+    }
+
+    private Object outcomes() {
+        app.advance(ofSeconds(10));
+        return app.state(Job.class, "a");
+    }
+
+    @Test
+    void a_result_and_a_failure_follow_their_entity_without_holding_up_its_moves() {
+        job.await(new Job.Call());
+        job.await(new Job.Call());
+
+        assertThat(move()).isLessThan(ofSeconds(3));
+        move();
+        calls.get(0).complete("paid ");
+        assertThat(outcomes()).isEqualTo("paid ");
+        calls.get(1).completeExceptionally(new IllegalStateException("declined"));
+
+        assertThat(outcomes()).isEqualTo("paid declined");
+    }
+
+    @Test
+    void a_result_that_is_too_large_to_follow_becomes_a_failure() {
+        job.await(new Job.Call());
+        move();
+
+        calls.get(0).complete("x".repeat(17 << 20));
+
+        assertThat(outcomes()).isEqualTo("UNKNOWN");
+    }
+
+    @Test
+    void a_move_waits_for_the_pipe_of_a_keyed_request_instead_of_repeating_it() {
+        CompletionStage<String> reply = job.once("key").ask(new Job.CallAndReply(), ofSeconds(60));
+        app.advance(Duration.ofMillis(100));
+        app.cluster().submitAfter(ofSeconds(8), () -> calls.get(0).complete("paid"));
+
+        move();
+
+        assertThat(app.await(reply)).isEqualTo("paid");
+        assertThat(calls).hasSize(1);
+    }
+
+    @Test
+    void a_pipe_that_cannot_follow_fails_with_an_unknown_outcome_at_the_stop_deadline() {
+        CompletionStage<String> reply = job.once("key").ask(new Job.CallAndReply(), ofSeconds(60));
+        app.advance(Duration.ofMillis(100));
+
+        assertThat(move()).isBetween(ofSeconds(10), ofSeconds(11));
+        calls.get(0).complete("late");
+
+        assertThat(app.await(reply)).isEqualTo("UNKNOWN");
+        assertThat(outcomes()).isEqualTo("UNKNOWN");
+    }
+
+    @Test
+    void a_result_is_dropped_if_the_next_owner_has_started_the_work_again() {
+        callsOnActivate = true;
+        job.await(new Job.Touch());
+        assertThat(move()).isLessThan(ofSeconds(3));
+
+        calls.get(0).complete("first");
+        calls.get(1).complete("second");
+
+        assertThat(outcomes()).isEqualTo("second");
+    }
+
+    @Test
+    void a_pipe_of_on_activate_does_not_cost_another_pipe_its_outcome() {
+        callsOnActivate = true;
+        job.await(new Job.Call());
+        app.cluster().submitAfter(ofSeconds(8), () -> calls.get(1).complete("paid"));
+
+        move();
+
+        assertThat(outcomes()).isEqualTo("paid");
+    }
+
+    @Test
+    void a_result_does_not_revive_an_entity_that_was_erased_after_its_move() {
+        job.await(new Job.Call());
+        move();
+        job.await(new Job.Erase());
+
+        calls.get(0).complete("paid");
+        app.settle();
+
+        assertThat(app.ids(Job.class)).isEmpty();
+    }
+
+    @Test
+    void results_outlast_an_outage_of_the_store() {
+        for (int call = 0; call < 3; call++) {
+            job.await(new Job.Call());
+        }
+        app.cluster().store().setDown(true);
+
+        calls.get(0).complete("a"); // Its write fails.
+        calls.get(1).complete("b"); // It is queued behind that write.
+        app.advance(ofSeconds(20));
+        calls.get(2).complete("c"); // It arrives while the entity is down.
+        app.advance(ofSeconds(20));
+        app.cluster().store().setDown(false);
+
+        assertThat(outcomes()).isEqualTo("abc");
+    }
+}
