@@ -3,7 +3,6 @@ package dev.muster.membership.threads;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +18,7 @@ public final class HeldEffects implements Runnable {
     private final boolean mayPrecedeWrite;
     private final Consumer<String> beforeRelease;
     private final List<Runnable> effects = new ArrayList<>(2);
-    private final Map<Object, Object> previews = new IdentityHashMap<>(1);
+    private final IdentityHashMap<Object, Object> previews = new IdentityHashMap<>(1);
     private boolean hasRun;
 
     /** The entity that a thread is running. */
