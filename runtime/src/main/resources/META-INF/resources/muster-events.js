@@ -9,6 +9,8 @@ const MAX_HANDSHAKE_MILLIS = 8000;
 const MAX_ATTEMPT_MILLIS = 35000;
 const MAX_MESSAGE_BYTES = 16384;
 const SOCKET_PAUSE_MILLIS = 60000;
+const MAX_CLOCK_ERROR_MILLIS = 500;
+const MAX_CLOCK_AGE_MILLIS = 300000;
 const MAX_OFFERS = 4;
 const EVENT_STREAM = "text/event-stream";
 const USE_HTTP = 421;
@@ -20,6 +22,7 @@ const pause = (millis) => new Promise((resolve) => setTimeout(resolve, withJitte
 const encoder = new TextEncoder();
 const streams = new EventTarget();
 const refusedStreams = new Set();
+const clocksByOrigin = new Map();
 const tabs = globalThis.BroadcastChannel && new BroadcastChannel("muster-reconnect");
 
 /**
@@ -180,15 +183,16 @@ export function listen(url, handlers, options = {}) {
  *   withCredentials  as for `listen`
  */
 export async function call(url, body, options = {}) {
-  const { key = crypto.getRandomValues(new Uint32Array(4)).join("-"), timeoutMillis = 60000 } = options;
   const address = new URL(url, document.baseURI);
+  const { key = newKey(address.origin), timeoutMillis = 60000 } = options;
   const isJson = body !== undefined && typeof body !== "string";
   const request = {
     method: "POST",
     body: isJson ? JSON.stringify(body) : body,
     headers: {
       ...(body !== undefined && { "Content-Type": isJson ? "application/json" : "text/plain; charset=utf-8" }),
-      ...(key !== null && { "Idempotency-Key": encodeURIComponent(key) }),
+      // A new key is not escaped, so that it is the same for a handler that passes the header on as it is.
+      ...(key !== null && { "Idempotency-Key": options.key === undefined ? key : encodeURIComponent(key) }),
     },
   };
   const startMillis = Date.now(); // Unlike performance.now(), it advances while the device sleeps.
@@ -198,7 +202,9 @@ export async function call(url, body, options = {}) {
     const signal = AbortSignal.timeout(key === null ? leftMillis : Math.min(leftMillis, MAX_ATTEMPT_MILLIS));
     const isLast = () => key === null || performance.now() + backoffMillis >= deadline;
     try {
+      const sent = readClocks();
       const response = await post(address, { ...request, signal }, options);
+      learnClock(address.origin, sent, response);
       const content = await response.arrayBuffer(); // A broken body is a failed attempt too.
       if (isLast() || response.headers.has("Muster-Key-Ignored") || ![408, 429, 502, 503, 504].includes(response.status)) {
         return new Response(content.byteLength > 0 ? content : null, response);
@@ -212,6 +218,30 @@ export async function call(url, body, options = {}) {
     // An entity that has discarded the key must refuse the retry. The growing margin covers its time in transit.
     request.headers["Idempotency-Age-Ms"] = Math.ceil(1.1 * Math.max(0, Date.now() - startMillis)) + 1000;
   }
+}
+
+const readClocks = () => ({ wall: Date.now(), steady: performance.now() });
+
+/** Pairs a node's time with the moment of sending, so that a key is dated no earlier than its arrival would be. */
+function learnClock(origin, sent, response) {
+  const nodeMillis = Number(response.headers.get("Muster-Time-Ms"));
+  if (nodeMillis > 0 && performance.now() - sent.steady <= MAX_CLOCK_ERROR_MILLIS) {
+    clocksByOrigin.set(origin, { ...sent, nodeMillis });
+  }
+}
+
+/**
+ * Returns a key that is marked with the nodes' time, which a busy entity need not keep. Without a recent reading of that
+ * time, the key has no mark. The two local clocks disagree after the device has slept or its time has been set.
+ */
+function newKey(origin) {
+  const random = crypto.getRandomValues(new Uint32Array(4)).join("-");
+  const known = clocksByOrigin.get(origin);
+  const now = readClocks();
+  const ageMillis = known ? now.steady - known.steady : Infinity;
+  return ageMillis <= MAX_CLOCK_AGE_MILLIS && Math.abs(now.wall - known.wall - ageMillis) <= MAX_CLOCK_ERROR_MILLIS / 10
+    ? `muster-once:${Math.ceil(known.nodeMillis + ageMillis)}:${random}`
+    : random;
 }
 
 /**

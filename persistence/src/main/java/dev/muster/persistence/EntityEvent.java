@@ -1,6 +1,12 @@
 package dev.muster.persistence;
 
+import dev.muster.membership.marker.Internal;
+import dev.muster.membership.wire.Unicode;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -65,10 +71,32 @@ public record EntityEvent<V>(
 
     /**
      * Returns a key for deduplication, such as {@code Order|17#3}. It consists of the persistence id and the sequence
-     * number, so it is unique to the event and the same on every redelivery.
+     * number, so it is unique to the event and the same on every redelivery. It has at most 200 characters, as an
+     * idempotency key must; a hash replaces the end of an id that is too long for that.
      */
     public String key() {
-        return persistenceId + "#" + sequenceNr;
+        return keyOf(persistenceId, sequenceNr);
+    }
+
+    /** Returns the {@link #key} for a position in a journal. Applications store keys, so this must never change. */
+    @Internal
+    public static String keyOf(String persistenceId, long sequenceNr) {
+        int maxLength = 200;
+        String suffix = "#" + sequenceNr;
+        if (persistenceId.length() + suffix.length() <= maxLength) {
+            return persistenceId + suffix;
+        }
+        String end = "~" + sha256(persistenceId) + suffix;
+        return Unicode.truncate(persistenceId, maxLength - end.length()) + end;
+    }
+
+    private static String sha256(String text) {
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new AssertionError("Every Java platform has SHA-256", impossible);
+        }
     }
 
     /**

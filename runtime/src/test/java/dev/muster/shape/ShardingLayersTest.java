@@ -89,6 +89,7 @@ class ShardingLayersTest {
             runtime.consumer:       testkit.simulation foundation.codec.DeletionHold
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
+            runtime.http:           foundation.request.IdempotencyKey
             runtime.kit:            classfile testkit.simulation foundation.request.SuspendedSenders
             runtime.node:           limit.RateLimitStats foundation.codec.ShardingStats workflow.UndoneWorkflows
             runtime.overload:       foundation.codec.ShardingStats
@@ -103,6 +104,7 @@ class ShardingLayersTest {
             micrometer:             foundation.observation
             spring:                 cluster.release.ApplicationStart foundation.json.ProblemType
             spring:                 foundation.json.FailureProblem foundation.request.UnkeyedAsk
+            spring:                 bridge.OutsideCalls
             spring:                 testkit.simulation.CurrentSimulation
             benchmarks:             cluster.placement foundation.subscription.TopicEntity
             """);

@@ -11,7 +11,8 @@ import java.util.concurrent.CompletionStage;
  * and its wording may change.
  *
  * <ul>
- *   <li>{@link RequestRejected}: no effect, unless the request ran a workflow that was undone.
+ *   <li>{@link RequestRejected}: no effect, unless the request ran a workflow that was undone, or its idempotency
+ *       key was used before.
  *   <li>{@link Overloaded}: no effect, unless the handler had deferred its reply. A queue was full.
  *   <li>{@link NotOwner}: no effect, unless the handler had deferred its reply. No node could run the request.
  *   <li>{@link RequestForgotten}: no effect now, but an earlier request with the same idempotency key may have run.
@@ -75,7 +76,9 @@ public abstract sealed class EntityException extends RuntimeException
      */
     public final String safeMessage() {
         return switch (reason) {
-            case REJECTED, KEY_REUSED, KEY_FROM_THE_FUTURE -> RequestRejected.redact(getMessage());
+            case REJECTED, KEY_FROM_THE_FUTURE -> RequestRejected.redact(getMessage());
+            case KEY_REUSED ->
+                "The idempotency key has already been used for another request, body or caller. This request did not run, but that one may have taken effect.";
             case KEY_EXPIRED -> "The idempotency key has expired.";
             case OVERLOADED -> "The service is overloaded.";
             case UNAVAILABLE, OVERTAKEN -> "The resource is temporarily unavailable.";

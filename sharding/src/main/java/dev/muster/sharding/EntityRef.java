@@ -92,6 +92,9 @@ public interface EntityRef<E extends Entity<E>> {
      * account.once("order-17").ask(new Withdraw(500));
      * }</pre>
      *
+     * <p>The key belongs to the contents and the {@link RequestContext} of its first request. A request with other
+     * contents or another context does not run, and fails with the reason {@link FailureReason#KEY_REUSED}.
+     *
      * <p>An entity remembers each key for one hour ({@code muster.once.remember}). If you might retry later than that, use
      * {@link #once(String, Instant)}, or the request could run again.
      *

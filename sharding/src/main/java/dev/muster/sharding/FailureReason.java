@@ -8,7 +8,10 @@ package dev.muster.sharding;
 public enum FailureReason {
     /** The handler rejected the request. The exception is a {@link RequestRejected}. */
     REJECTED,
-    /** The idempotency key belongs to another request. The exception is a {@link RequestRejected}. */
+    /**
+     * The idempotency key belongs to another request or caller. The exception is a {@link RequestRejected} with the
+     * outcome {@link RequestOutcome#UNKNOWN}, because the first request with the key may have taken effect.
+     */
     KEY_REUSED,
     /**
      * The time of the key's first attempt is more than a minute ahead of the entity's clock. The exception is a

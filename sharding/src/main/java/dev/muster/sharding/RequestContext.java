@@ -7,11 +7,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * It therefore passes on to the asks, tells, pipes, outbox messages, one-time timers and one-time reminders that the
  * handler starts. A workflow keeps the context of the request that started it.
  *
+ * <p>The entries identify the caller: an {@linkplain EntityRef#once(String) idempotency key} belongs to the context that
+ * has used it first. Add an entry that can differ between a request and its retry with {@link #withIncidental}.
+ *
  * <p>Outbox messages, reminders and workflows store their context, so it must not contain secrets. A context has at
  * most {@value #MAX_BYTES} bytes of UTF-8, where each entry counts two bytes more than its key and its value.
  */
@@ -40,6 +46,7 @@ public final class RequestContext {
     public static final int MAX_BYTES = 600;
 
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+    private static final String INCIDENTAL_KEYS = "muster.incidental";
     private static final RequestContext EMPTY = new RequestContext(new TreeMap<>());
 
     private final SortedMap<String, String> entries;
@@ -105,10 +112,39 @@ public final class RequestContext {
         return of(copy);
     }
 
-    /** Returns a copy that has only those of its entries whose keys are given. */
+    /**
+     * Like {@link #with}, for an entry that does not identify the caller, such as a correlation id. A retry with an
+     * idempotency key may then have another value for it, or none. The entry {@code muster.incidental} lists the keys of
+     * such entries, so that the declaration travels with the context.
+     */
+    public RequestContext withIncidental(String key, String value) {
+        Set<String> keys = incidentalKeys();
+        keys.add(key);
+        return with(key, value).with(INCIDENTAL_KEYS, String.join(",", keys));
+    }
+
+    /** Returns the entries that identify the caller. */
+    @Internal
+    public RequestContext withoutIncidental() {
+        if (!entries.containsKey(INCIDENTAL_KEYS)) {
+            return this;
+        }
+        Set<String> identifying = new TreeSet<>(entries.keySet());
+        identifying.removeAll(incidentalKeys());
+        identifying.remove(INCIDENTAL_KEYS);
+        return only(identifying);
+    }
+
+    private Set<String> incidentalKeys() {
+        String listed = entries.get(INCIDENTAL_KEYS);
+        return listed == null ? new TreeSet<>() : new TreeSet<>(List.of(listed.split(",", -1)));
+    }
+
+    /** Returns a copy that has only those of its entries whose keys are given. An incidental entry stays incidental. */
     public RequestContext only(Collection<String> keys) {
         SortedMap<String, String> kept = new TreeMap<>(entries);
-        kept.keySet().retainAll(keys);
+        boolean keepsIncidental = entries.containsKey(INCIDENTAL_KEYS) && !Collections.disjoint(incidentalKeys(), keys);
+        kept.keySet().removeIf(key -> !keys.contains(key) && !(keepsIncidental && key.equals(INCIDENTAL_KEYS)));
         return kept.isEmpty() ? EMPTY : kept.size() == entries.size() ? this : new RequestContext(kept);
     }
 

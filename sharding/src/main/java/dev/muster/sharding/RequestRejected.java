@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link Workflow#run} fails with this exception and the outcome {@link RequestOutcome#APPLIED} if the workflow has been
  * undone. A step without a compensation then stays in effect.
  *
+ * <p>Muster itself rejects a request whose idempotency key belongs to another request or caller. The reason is then
+ * {@link FailureReason#KEY_REUSED}, and the outcome {@link RequestOutcome#UNKNOWN}.
+ *
  * <p>A workflow's {@linkplain Workflow#call call} to an external service fails with this exception to signal that the
  * service rejected it and did nothing.
  */

@@ -42,7 +42,8 @@ class OnceTest {
 
         assertThatExceptionOfType(RequestRejected.class)
                 .isThrownBy(() -> purse("g").once("order-1").await(new Purse.Withdraw(1)))
-                .withMessage("Purse [g] has already used the idempotency key [order-1] for another request: Deposit");
+                .withMessage("Purse [g] has already used the idempotency key [order-1] for another request or caller."
+                        + " That request may have taken effect");
         assertThatExceptionOfType(RequestRejected.class)
                 .isThrownBy(() -> purse("g")
                         .once("order-2", app.now().plus(Duration.ofDays(1)))

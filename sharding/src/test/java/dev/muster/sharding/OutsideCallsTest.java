@@ -135,13 +135,15 @@ class OutsideCallsTest {
     }
 
     @Test
-    void once_shares_the_keys_and_compares_no_content() {
+    void once_shares_the_keys_and_their_contents() {
         EntityRef<Purse> purse = sharding.entity(Purse.class, "outside-f");
         send(purse, "outside", new Purse.Deposit(1));
         purse.once("inside").await(new Purse.Deposit(10));
 
-        assertThat(purse.once("outside").await(new Purse.Deposit(500))).isEqualTo(1);
-        assertThat(send(purse, "inside", new Purse.Deposit(500))).isEqualTo(11);
+        assertThat(purse.once("outside").await(new Purse.Deposit(1))).isEqualTo(1);
+        assertThat(send(purse, "inside", new Purse.Deposit(10))).isEqualTo(11);
+        assertReused(() -> purse.once("outside").await(new Purse.Deposit(500)));
+        assertReused(() -> send(purse, "inside", new Purse.Deposit(500)));
         assertThat(purse.await(new Purse.Balance())).isEqualTo(11);
     }
 
@@ -177,17 +179,49 @@ class OutsideCallsTest {
         await().atMost(LONG).until(() -> Purse.GONE.remove(purse.id()));
         assertReused(() -> sendAs("bob", purse, "k", new Purse.Deposit(1)));
         assertReused(() -> send(purse, "k", new Purse.Deposit(1)));
-        assertThat(sendAs("ann", purse.withContext(RequestContext.of("correlation", "2")), "k", new Purse.Deposit(1)))
+        assertThat(sendAs(
+                        "ann",
+                        purse.withContext(RequestContext.empty().withIncidental("correlation", "2")),
+                        "k",
+                        new Purse.Deposit(1)))
                 .isEqualTo(1);
     }
 
     @Test
-    void a_reply_that_was_stored_without_a_principal_answers_an_authenticated_retry() {
+    void the_key_of_an_anonymous_caller_is_refused_for_a_principal() {
         EntityRef<Purse> purse = sharding.entity(Purse.class, "outside-j");
         send(purse, "k", new Purse.Deposit(1));
         await().atMost(LONG).until(() -> Purse.GONE.remove(purse.id()));
 
-        assertThat(sendAs("ann", purse, "k", new Purse.Deposit(1))).isEqualTo(1);
+        assertReused(() -> sendAs("ann", purse, "k", new Purse.Deposit(1)));
+    }
+
+    @Test
+    void the_key_of_a_principal_stays_bound_to_its_context() {
+        EntityRef<Purse> purse = sharding.entity(Purse.class, "outside-m");
+        EntityRef<Purse> acme = purse.withContext(RequestContext.of("tenant", "acme"));
+        sendAs("ann", acme, "k", new Purse.Deposit(1));
+        await().atMost(LONG).until(() -> Purse.GONE.remove(purse.id()));
+
+        assertReused(() ->
+                sendAs("ann", purse.withContext(RequestContext.of("tenant", "other")), "k", new Purse.Deposit(1)));
+        assertReused(() -> sendAs("bob", acme, "k", new Purse.Deposit(1)));
+        assertThat(sendAs("ann", acme, "k", new Purse.Deposit(1))).isEqualTo(1);
+    }
+
+    @Test
+    void only_java_code_can_repeat_the_request_of_a_principal_without_a_context() {
+        EntityRef<Purse> purse = sharding.entity(Purse.class, "outside-n");
+        EntityRef<Purse> anns = purse.withContext(RequestContext.of("user", "ann"));
+        sendAs("ann", anns, "with", new Purse.Deposit(1));
+        sendAs("ann", purse, "without", new Purse.Deposit(1));
+        purse.once("inside").await(new Purse.Deposit(1));
+
+        assertThat(anns.once("with").await(new Purse.Deposit(1))).isEqualTo(1);
+        assertThat(purse.once("without").await(new Purse.Deposit(1))).isEqualTo(2);
+        assertThat(askLikeRoute(anns, "with")).isEqualTo(1);
+        assertReused(() -> askLikeRoute(purse, "without"));
+        assertReused(() -> sendAs("ann", purse, "inside", new Purse.Deposit(1)));
     }
 
     @Test
@@ -220,6 +254,11 @@ class OutsideCallsTest {
                 assertThat(problem.status() + " " + problem.outcomeText()).isEqualTo("413 not-applied");
             }
         }
+    }
+
+    private static long askLikeRoute(EntityRef<Purse> purse, String key) {
+        return OutsideCalls.once(purse, new OutsideCalls.Key(key, Instant.now()), null)
+                .await(new Purse.Deposit(1));
     }
 
     private static void assertReused(ThrowingCallable call) {

@@ -144,6 +144,10 @@ record Failure(Kind kind, RuntimeException exception) {
             String code = problem.path("code").textValue();
             if (type == ProblemType.TIMEOUT && WorkflowRuntime.UNKNOWN_CODE.equals(code)) {
                 return new Failure(Kind.NOT_STARTED, RequestRejected.withCode(code, detail));
+            } else if (type == ProblemType.KEY_REUSED) { // A node of 439c92586 calls its outcome not-applied.
+                return new Failure(
+                        Kind.FINAL_FOR_KEY,
+                        EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.UNKNOWN, detail));
             } else if (type == ProblemType.REJECTED
                     && problem.path("outcome").asText().equals(FailureProblem.APPLIED)
                     && RejectionCodes.isValid(code)) {
@@ -174,9 +178,6 @@ record Failure(Kind kind, RuntimeException exception) {
                         RejectionCodes.isValid(code)
                                 ? RequestRejected.withCode(code, detail)
                                 : new RequestRejected(detail));
-            } else if (type == ProblemType.KEY_REUSED) {
-                return new Failure(
-                        Kind.FINAL, EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.NOT_APPLIED, detail));
             } else if (status == 429) {
                 return new Failure(Kind.OVERLOADED, new Overloaded(notApplied(clause)));
             } else if (status == 503 || status == 408) {

@@ -14,6 +14,7 @@ import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
@@ -412,8 +413,21 @@ class CallTest extends FakeServerFixture {
                 .isEqualTo(1);
     }
 
+    @Test
+    void a_reused_key_is_final_and_its_outcome_is_unknown() throws Exception {
+        Throwable failure =
+                failureOf(counter(server(DROP, problem(ProblemType.KEY_REUSED)).url())
+                        .once("k")
+                        .ask(ADD));
+
+        assertThat(failure).isInstanceOfSatisfying(RequestRejected.class, rejected -> {
+            assertThat(rejected.reason()).isEqualTo(FailureReason.KEY_REUSED);
+            assertThat(rejected.outcome()).isEqualTo(RequestOutcome.UNKNOWN);
+        });
+    }
+
     @ParameterizedTest
-    @EnumSource(names = {"FORBIDDEN", "INVALID_REQUEST", "KEY_REUSED", "ENTITY_FAILED", "UNSERIALIZABLE"})
+    @EnumSource(names = {"FORBIDDEN", "INVALID_REQUEST", "ENTITY_FAILED", "UNSERIALIZABLE"})
     void a_final_failure_does_not_hide_an_attempt_that_may_have_run(ProblemType type) throws Exception {
         Throwable failure =
                 failureOf(counter(server(DROP, problem(type)).url()).once("k").ask(ADD));

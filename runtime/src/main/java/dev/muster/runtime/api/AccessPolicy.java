@@ -1,6 +1,7 @@
 package dev.muster.runtime.api;
 
 import dev.muster.membership.address.HostName;
+import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.json.ProblemType;
@@ -117,7 +118,11 @@ record AccessPolicy(
                 .filter(origins::contains)
                 .map(origin -> response.with("Access-Control-Allow-Origin", origin)
                         .with("Access-Control-Allow-Credentials", "true")
-                        .with("Access-Control-Expose-Headers", "Retry-After")
+                        .with(
+                                "Access-Control-Expose-Headers",
+                                response.headers().containsKey(IdempotencyHeaders.NODE_TIME)
+                                        ? "Retry-After, " + IdempotencyHeaders.NODE_TIME
+                                        : "Retry-After")
                         .with("Vary", "Origin"))
                 .orElse(response);
     }

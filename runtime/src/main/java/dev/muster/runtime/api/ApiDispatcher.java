@@ -2,6 +2,7 @@ package dev.muster.runtime.api;
 
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.memory.ExpectedResponses;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.memory.RequestBodies;
@@ -122,7 +123,10 @@ public final class ApiDispatcher implements AutoCloseable {
     private ApiResponse finish(ApiResponse response, String method, Caller caller) {
         boolean isRetried = RetryStream.replaces(
                 response.status(), method, caller.header("Accept").orElse(null));
-        return access.addCorsHeaders(isRetried ? response.toRetryStream() : response, caller);
+        ApiResponse sent = isRetried ? response.toRetryStream() : response;
+        boolean isKeyed = caller.header(IdempotencyHeaders.KEY).isPresent();
+        return access.addCorsHeaders(
+                isKeyed ? sent.with(IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime()) : sent, caller);
     }
 
     /** Returns the CORS headers for a caller, or null if it is refused. The hooks run for each request instead. */
@@ -266,12 +270,12 @@ public final class ApiDispatcher implements AutoCloseable {
             throw ApiProblem.invalid(String.valueOf(invalidId.getMessage()));
         }
         Duration timeout = RequestParser.parseTimeout(caller);
-        Idempotency idempotency = Idempotency.parse(caller, call.receivedAt());
-        if (idempotency != null && !operation.acceptsIdempotencyKey()) {
+        OutsideCalls.Key key = RequestParser.parseIdempotencyKey(caller, call.receivedAt());
+        if (key != null && !operation.acceptsIdempotencyKey()) {
             throw ApiProblem.invalid(
-                    target.type() + " stores nothing, so it cannot honor an " + Idempotency.KEY_HEADER);
-        } else if (idempotency == null && definition.requiresKey(operation)) {
-            throw ApiProblem.invalid("this request requires an " + Idempotency.KEY_HEADER
+                    target.type() + " stores nothing, so it cannot honor an " + IdempotencyHeaders.KEY);
+        } else if (key == null && definition.requiresKey(operation)) {
+            throw ApiProblem.invalid("this request requires an " + IdempotencyHeaders.KEY
                     + " header, with a new value for each action and the same one for its retries");
         }
         byte[] json = target.isWatch() ? operation.readWatchedQuery(http.rawQuery()) : RequestParser.readJsonBody(http);
@@ -293,10 +297,10 @@ public final class ApiDispatcher implements AutoCloseable {
         }
         Tracer.Parent parent = call.parent().get();
         Supplier<CompletionStage<Object>> ask;
-        if (idempotency != null) {
+        if (key != null) {
             OutsideCalls.Sent sent = new OutsideCalls.Sent(
                     operation.json().name(), json, caller.principal().orElse(null));
-            ask = () -> idempotency.send(receiver, request, sent, timeout, parent);
+            ask = () -> OutsideCalls.askOnce(receiver, request, sent, key, timeout, parent);
         } else if (operation.isWatchable()) {
             ask = () -> OutsideCalls.query(receiver, request, timeout, parent);
         } else {

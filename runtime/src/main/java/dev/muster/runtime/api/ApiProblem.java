@@ -166,7 +166,7 @@ public final class ApiProblem extends RuntimeException {
     }
 
     private static String detailOf(FailureProblem problem) {
-        if (!problem.isOutcomeUnknown()) {
+        if (!problem.isOutcomeUnknown() || problem.type() == ProblemType.KEY_REUSED) {
             return problem.detail();
         }
         return problem.type() == ProblemType.KEY_EXPIRED

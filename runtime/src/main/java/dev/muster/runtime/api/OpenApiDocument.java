@@ -3,6 +3,7 @@ package dev.muster.runtime.api;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.sharding.bridge.RequestJson;
 import dev.muster.sharding.foundation.json.FailureProblem;
 import dev.muster.sharding.foundation.json.ProblemType;
@@ -94,20 +95,20 @@ final class OpenApiDocument {
 
             addParameter(
                             post,
-                            (requiresKey ? "Required-" : "") + Idempotency.KEY_HEADER,
+                            (requiresKey ? "Required-" : "") + IdempotencyHeaders.KEY,
                             "header",
                             OpenApiScalars.ofType("string").put("minLength", 1),
                             "Makes a retry return the stored reply instead of running again. At most "
-                                    + Idempotency.MAX_KEY_CHARS
+                                    + IdempotencyHeaders.MAX_KEY_CHARS
                                     + " characters; percent-encode % and all but printable ASCII.")
-                    .put("name", Idempotency.KEY_HEADER)
+                    .put("name", IdempotencyHeaders.KEY)
                     .put("required", requiresKey);
             // Given the format date-time, typescript-fetch sends the result of Date.toString, which is not RFC 3339.
             addHeader(
                     post,
-                    Idempotency.FIRST_TRIED_HEADER,
+                    IdempotencyHeaders.FIRST_TRIED,
                     OpenApiScalars.ofType("string"),
-                    "The time of the first attempt with this key, such as 2030-01-31T09:30:00Z, so that a retry is refused if the key may have expired. A UUIDv7 key implies it.");
+                    "The time of the first attempt with this key, such as 2030-01-31T09:30:00Z, so that a retry is refused if the key may have expired.");
         }
         addHeader(
                 post,

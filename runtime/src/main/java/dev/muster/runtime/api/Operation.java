@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.web.EventEncoding;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
@@ -79,7 +80,7 @@ record Operation(
                 watchEncodings,
                 acceptsProblems ? ApiProblem.Effects.NONE : ApiProblem.Effects.NONE_UNSTATED,
                 rejectionStatuses,
-                !isWatchable() && caller.header(Idempotency.KEY_HEADER).isPresent());
+                !isWatchable() && caller.header(IdempotencyHeaders.KEY).isPresent());
     }
 
     /** Returns the encoding of a watch's events. */

@@ -1,9 +1,12 @@
 package dev.muster.runtime.api;
 
+import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.http.Utf8;
+import dev.muster.sharding.bridge.OutsideCalls;
 import dev.muster.sharding.foundation.json.ProblemType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -117,6 +120,15 @@ final class RequestParser {
             throw ApiProblem.invalid(TIMEOUT_HEADER + " must be a positive number of milliseconds");
         }
         return header == null ? null : Duration.ofMillis(Math.min(Long.parseLong(header), MAX_TIMEOUT_MILLIS));
+    }
+
+    /** Returns null if the request has no key. */
+    static OutsideCalls.@Nullable Key parseIdempotencyKey(Caller caller, Instant receivedAt) {
+        try {
+            return IdempotencyHeaders.read(name -> singleHeader(caller, name), receivedAt);
+        } catch (IllegalArgumentException malformed) {
+            throw ApiProblem.invalid(String.valueOf(malformed.getMessage()));
+        }
     }
 
     static @Nullable String singleHeader(Caller caller, String name) {

@@ -1,5 +1,7 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.persistence.EntityEvent;
+
 /**
  * Reports to a consumer that an entity was erased with {@code forget()}. The consumer should delete everything that it
  * has derived from the entity's events. Any later event with this id belongs to a new entity. Immutable.
@@ -18,6 +20,6 @@ public record EntityErasure(String persistenceId, long sequenceNr) {
      * differs from the {@linkplain dev.muster.persistence.EntityEvent#key key} of every event.
      */
     public String key() {
-        return persistenceId + "#" + sequenceNr;
+        return EntityEvent.keyOf(persistenceId, sequenceNr);
     }
 }

@@ -1,5 +1,7 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.persistence.EntityEvent;
+
 /**
  * Identifies one stored event without exposing its content. Immutable.
  *
@@ -21,6 +23,6 @@ public record EventRef(String entityType, String entityId, long sequenceNr, Stri
     }
 
     static String keyOf(String entityType, String entityId, long sequenceNr) {
-        return entityType + "|" + entityId + "#" + sequenceNr;
+        return EntityEvent.keyOf(entityType + "|" + entityId, sequenceNr);
     }
 }

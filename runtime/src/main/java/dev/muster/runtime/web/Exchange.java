@@ -32,11 +32,18 @@ public interface Exchange {
 
     /**
      * Returns the names of the request headers that handlers can read. By default, these are {@code Authorization},
-     * {@code Cookie}, {@code Idempotency-Age-Ms}, {@code Idempotency-Key}, {@code Last-Event-ID} and {@code User-Agent}.
+     * {@code Cookie}, {@code Idempotency-Age-Ms}, {@code Idempotency-First-Tried}, {@code Idempotency-Key},
+     * {@code Last-Event-ID} and {@code User-Agent}.
      */
     default Set<String> headerNames() {
         return Set.of(
-                "Authorization", "Cookie", "Idempotency-Age-Ms", "Idempotency-Key", "Last-Event-ID", "User-Agent");
+                "Authorization",
+                "Cookie",
+                "Idempotency-Age-Ms",
+                "Idempotency-First-Tried",
+                "Idempotency-Key",
+                "Last-Event-ID",
+                "User-Agent");
     }
 
     /** Returns the stream from which to read the request body. */

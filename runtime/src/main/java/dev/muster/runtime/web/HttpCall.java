@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.http.RequestHead;
 import dev.muster.runtime.http.Responder;
 import dev.muster.runtime.http.Response;
@@ -260,7 +261,7 @@ final class HttpCall {
         // A write from an interrupted thread would close the connection of another server.
         boolean wasInterrupted = Thread.interrupted();
         try {
-            sender.accept(site.finish(forbidUnsafeRetry(response), head));
+            sender.accept(site.finish(addKeyHeaders(response), head));
         } finally {
             if (wasInterrupted) {
                 Thread.currentThread().interrupt();
@@ -268,16 +269,28 @@ final class HttpCall {
         }
     }
 
-    /** A handler that ignores the idempotency key may have taken effect before it failed, and would do so again. */
-    private WebResponse forbidUnsafeRetry(WebResponse response) {
-        if (!hasHandlerRun
-                || response.status() < 400
-                || !((RequestHeaders) Objects.requireNonNull(request).headers()).hasUnreadKey()) {
+    /**
+     * A page dates its next keys by the node's clock. It must not retry if the handler has ignored the key, because that
+     * may have taken effect before it failed, and would do so again.
+     */
+    private WebResponse addKeyHeaders(WebResponse response) {
+        if (!hasHandlerRun) {
             return response;
         }
+        RequestHeaders headers =
+                (RequestHeaders) Objects.requireNonNull(request).headers();
+        if (headers.hasReadKey()) {
+            return withExposed(response, IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime());
+        }
+        return response.status() >= 400 && headers.hasUnreadKey()
+                ? withExposed(response, "Muster-Key-Ignored", "1")
+                : response;
+    }
+
+    private static WebResponse withExposed(WebResponse response, String name, String value) {
         String exposed = response.headers().get("Access-Control-Expose-Headers");
-        return response.with("Muster-Key-Ignored", "1")
-                .with("Access-Control-Expose-Headers", (exposed == null ? "" : exposed + ", ") + "Muster-Key-Ignored");
+        return response.with(name, value)
+                .with("Access-Control-Expose-Headers", exposed == null ? name : exposed + ", " + name);
     }
 
     private Routes.Route route() {

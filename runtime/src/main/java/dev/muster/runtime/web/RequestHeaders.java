@@ -1,6 +1,7 @@
 package dev.muster.runtime.web;
 
-import dev.muster.runtime.http.RetryAge;
+import dev.muster.runtime.http.IdempotencyHeaders;
+import dev.muster.sharding.bridge.OutsideCalls;
 import java.time.Instant;
 import java.util.AbstractMap;
 import java.util.Arrays;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An open stream keeps its request for the access checks, so the headers are in arrays, which are small.
  */
 final class RequestHeaders extends AbstractMap<String, String> {
-    static final String KEY = "Idempotency-Key";
+    private static final String KEY = IdempotencyHeaders.KEY;
 
     private static final String LAST_EVENT_ID = "Last-Event-ID";
 
@@ -47,10 +48,18 @@ final class RequestHeaders extends AbstractMap<String, String> {
         return index < 0 ? null : values[index];
     }
 
-    /** A retry's age counts back from its arrival, because it may then wait for a thread or in its handler. */
-    Instant firstTried() {
-        String age = find(RetryAge.HEADER);
-        return age == null ? Instant.now() : RetryAge.toFirstTried(age, receivedAt);
+    /** Throws {@link HttpProblem} if the request has no valid key. */
+    OutsideCalls.Key requireKey() {
+        OutsideCalls.Key key;
+        try {
+            key = IdempotencyHeaders.read(this::get, receivedAt);
+        } catch (IllegalArgumentException malformed) {
+            throw new HttpProblem(400, String.valueOf(malformed.getMessage()));
+        }
+        if (key == null) {
+            throw new HttpProblem(400, IdempotencyHeaders.MISSING_KEY);
+        }
+        return key;
     }
 
     /** Returns a header as it has arrived. A handler sees the last event id without the name of its source. */

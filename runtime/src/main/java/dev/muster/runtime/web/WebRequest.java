@@ -4,6 +4,7 @@ import dev.muster.runtime.http.Utf8;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.OnceRef;
+import dev.muster.sharding.bridge.OutsideCalls;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -57,16 +58,15 @@ public record WebRequest(
 
     /**
      * Returns a reference through which a request takes effect once, even if the browser or a proxy repeats this HTTP
-     * request. It uses the header {@code Idempotency-Key}, which {@code call} of {@code muster-events.js} sends. If
-     * the entity has discarded the key by the time that {@code call} repeats it, the request fails with
-     * {@link dev.muster.sharding.RequestForgotten}.
+     * request. It reads the header {@code Idempotency-Key}, which {@code call} of {@code muster-events.js} sends, and the
+     * time of the first attempt as the HTTP API does. The key belongs to the contents and the context of its first
+     * request, so put the user into the {@linkplain EntityRef#withContext context}.
      *
-     * @throws HttpProblem with status 400 if the request has no key
+     * @throws HttpProblem with status 400 if the request has no valid key
+     * @throws IllegalStateException if the entity type stores nothing
      */
     public <E extends Entity<E>> OnceRef<E> once(EntityRef<E> entity) {
-        String key = header(RequestHeaders.KEY)
-                .orElseThrow(() -> new HttpProblem(400, "this request requires an Idempotency-Key header"));
-        return entity.once(key, ((RequestHeaders) headers).firstTried());
+        return OutsideCalls.once(entity, ((RequestHeaders) headers).requireKey(), null);
     }
 
     /** Omits the headers, because they may contain credentials. */

@@ -45,7 +45,9 @@ class ApiProblemTest {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "TIMEOUT")
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"TIMEOUT", "KEY_REUSED"})
     void a_failed_query_keeps_its_status_and_had_no_effect(FailureReason reason) {
         EntityException failure = EntityException.of(reason, RequestOutcome.UNKNOWN, "no");
 
@@ -57,6 +59,15 @@ class ApiProblemTest {
         assertThat(ShopApi.bodyOf(response).toString())
                 .contains("not-applied")
                 .doesNotContain("may have", "Idempotency-Key");
+    }
+
+    @Test
+    void a_key_that_a_query_reuses_may_have_taken_effect() {
+        EntityException failure = EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.UNKNOWN, "secret");
+
+        assertThat(ApiProblem.ofSent(failure, ApiProblem.Effects.NONE, Map.of()).toJson())
+                .contains("\"outcome\":\"unknown\"")
+                .doesNotContain("secret");
     }
 
     @Test
@@ -120,6 +131,7 @@ class ApiProblemTest {
         assertThat(Arrays.stream(ProblemType.values()).filter(ProblemType::isOutcomeUnknown))
                 .containsExactlyInAnyOrder(
                         ProblemType.KEY_EXPIRED,
+                        ProblemType.KEY_REUSED,
                         ProblemType.ENTITY_FAILED,
                         ProblemType.UNSERIALIZABLE,
                         ProblemType.WRITE_FAILED,

@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
+import dev.muster.runtime.http.IdempotencyHeaders;
+import dev.muster.runtime.web.WebResponse;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import java.net.InetAddress;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -93,6 +98,14 @@ class IdempotencyTest {
                 .entity(Errand.class, Errand::new)
                 .api(api -> api.expose(Till.class, Till.Add.class, Till.Label.class, Till.Stamp.class)
                         .exposeWorkflow(Errand.class))
+                .web(
+                        0,
+                        (self, routes) -> routes.post(
+                                "/{id}/{cents}",
+                                request ->
+                                        WebResponse.text(request.once(self.entity(Till.class, request.parameter("id")))
+                                                .await(new Till.Add(Long.parseLong(request.parameter("cents"))))
+                                                .toString())))
                 .start();
     }
 
@@ -102,12 +115,12 @@ class IdempotencyTest {
     }
 
     @Test
-    void the_same_key_with_another_body_or_request_is_refused_as_not_applied() {
+    void the_same_key_with_another_body_or_request_is_refused_with_an_unknown_outcome() {
         assertThat(post("Till/a/Add@2", "k", "{\"cents\":1}")).isEqualTo("200 1");
 
         assertThat(post("Till/a/Add@2", "k", "{\"cents\":2}"))
                 .startsWith("422 ")
-                .contains(REUSED, "not-applied");
+                .contains(REUSED, "\"outcome\":\"unknown\"", "may have taken effect");
         assertThat(post("Till/a/Stamp", "k", "{\"cents\":1}"))
                 .startsWith("422 ")
                 .contains(REUSED);
@@ -154,16 +167,41 @@ class IdempotencyTest {
         post("Till/f/Add@2", "http", "{\"cents\":1}");
         node.entity(Till.class, "f").once("java").await(new Till.Add(10));
 
-        assertThat(node.entity(Till.class, "f").once("http").await(new Till.Add(7)))
+        assertThat(node.entity(Till.class, "f").once("http").await(new Till.Add(1)))
                 .isEqualTo(1);
         assertThat(post("Till/f/Add@2", "java", "{\"cents\":10}")).isEqualTo("200 11");
+    }
+
+    @Test
+    void a_route_reads_a_key_as_the_api_does() throws Exception {
+        post("Till/j/Add@2", "order%2017", "{\"cents\":1}");
+
+        HttpResponse<String> retry = postToRoute("/j/1", "\"order 17\"");
+        HttpResponse<String> other = postToRoute("/j/2", "order%2017");
+
+        assertThat(retry.body()).isEqualTo("1");
+        assertThat(retry.headers().firstValueAsLong(IdempotencyHeaders.NODE_TIME))
+                .isPresent();
+        assertThat(other.statusCode()).isEqualTo(422);
+        assertThat(other.body()).contains("may have taken effect");
+        assertThat(postToRoute("/j/1", "100%").statusCode()).isEqualTo(400);
+    }
+
+    private static HttpResponse<String> postToRoute(String path, String key) throws Exception {
+        return HttpClient.newHttpClient()
+                .send(
+                        HttpRequest.newBuilder(node.webAddress().resolve(path))
+                                .header(IdempotencyHeaders.KEY, key)
+                                .POST(HttpRequest.BodyPublishers.noBody())
+                                .build(),
+                        HttpResponse.BodyHandlers.ofString());
     }
 
     @Test
     void a_retry_after_many_other_keys_gets_its_reply() {
         Instant firstTried = Instant.now().minusSeconds(10);
         Map<String, String> timed =
-                Map.of(Idempotency.KEY_HEADER, "k", Idempotency.FIRST_TRIED_HEADER, firstTried.toString());
+                Map.of(IdempotencyHeaders.KEY, "k", IdempotencyHeaders.FIRST_TRIED, firstTried.toString());
         assertThat(post("Till/g/Add@2", timed, "{\"cents\":1}")).isEqualTo("200 1");
         displaceReplies("g");
 
@@ -197,7 +235,7 @@ class IdempotencyTest {
     }
 
     private static String post(String path, String key, String body) {
-        return post(path, Map.of(Idempotency.KEY_HEADER, key), body);
+        return post(path, Map.of(IdempotencyHeaders.KEY, key), body);
     }
 
     private static String post(String path, Map<String, String> headers, String body) {

@@ -17,6 +17,7 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Sent;
 import dev.muster.sharding.Workflow;
@@ -169,11 +170,14 @@ class RequestContextTest {
             Instant firstTried = kit.now();
             // A slow write makes the other requests queue behind it.
             ledger(kit, "a", ANN).tell(new Note("first"));
-            CompletionStage<Void> first = ledger(kit, "a", ANN.with("call", "1"))
+            CompletionStage<Void> first = ledger(kit, "a", ANN.withIncidental("call", "1"))
                     .once("close", firstTried)
                     .ask(new Ledger.Erase());
             CompletionStage<String> note = ledger(kit, "a", ANN).ask(new Note("kept"));
-            CompletionStage<Void> retry = ledger(kit, "a", ANN.with("call", "2"))
+            CompletionStage<Void> retry = ledger(kit, "a", ANN.withIncidental("call", "2"))
+                    .once("close", firstTried)
+                    .ask(new Ledger.Erase());
+            CompletionStage<Void> undeclared = ledger(kit, "a", ANN.with("call", "3"))
                     .once("close", firstTried)
                     .ask(new Ledger.Erase());
             CompletionStage<Void> foreign =
@@ -182,7 +186,13 @@ class RequestContextTest {
             kit.await(first);
             kit.await(note);
             kit.await(retry);
-            assertThatThrownBy(() -> kit.await(foreign)).hasCauseInstanceOf(RequestForgotten.class);
+            for (CompletionStage<Void> other : List.of(undeclared, foreign)) {
+                assertThatThrownBy(() -> kit.await(other))
+                        .cause()
+                        .isInstanceOfSatisfying(
+                                RequestRejected.class,
+                                refusal -> assertThat(refusal.outcome()).isEqualTo(RequestOutcome.UNKNOWN));
+            }
             assertThat(notes(kit, "a")).containsExactly("kept:ann");
         });
     }

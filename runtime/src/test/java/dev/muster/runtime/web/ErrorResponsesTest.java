@@ -29,11 +29,12 @@ class ErrorResponsesTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "TIMEOUT")
-    void a_failure_without_a_code_is_an_internal_error_unless_it_is_an_overload(FailureReason reason) {
+    void a_failure_without_a_code_is_an_internal_error_unless_it_is_an_overload_or_a_reused_key(FailureReason reason) {
         WebResponse response = ErrorResponses.WITHOUT_NODE.of(
                 EntityException.of(reason, RequestOutcome.NOT_APPLIED, "secret"), REQUEST, false);
 
-        assertThat(response.status()).isEqualTo(reason == FailureReason.OVERLOADED ? 503 : 500);
+        assertThat(response.status())
+                .isEqualTo(reason == FailureReason.OVERLOADED ? 503 : reason == FailureReason.KEY_REUSED ? 422 : 500);
         assertThat(new String(response.body(), UTF_8)).doesNotContain("secret", "outcome");
     }
 
@@ -63,7 +64,10 @@ class ErrorResponsesTest {
         WebResponse response = ErrorResponses.WITHOUT_NODE.of(failure, request, false);
 
         assertThat(response.status())
-                .isIn(SubscriptionFailures.isTemporary(failure) ? List.of(503, 504) : List.of(500));
+                .isIn(
+                        SubscriptionFailures.isTemporary(failure)
+                                ? List.of(503, 504)
+                                : List.of(reason == FailureReason.KEY_REUSED ? 422 : 500));
         assertThat(new String(response.body(), UTF_8)).doesNotContain("secret");
     }
 

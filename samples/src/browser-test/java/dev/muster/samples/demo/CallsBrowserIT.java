@@ -86,6 +86,9 @@ class CallsBrowserIT {
         routes.events("/private", request -> {
             throw new HttpProblem(403, "private");
         });
+        routes.post(
+                "/key",
+                request -> WebResponse.text(request.header("Idempotency-Key").orElseThrow()));
         routes.post("/keyless", request -> WebResponse.problem(503, "run " + runs.incrementAndGet()));
         routes.post("/busy", request -> {
             EntityRef<Tally> tally = self.entity(Tally.class, "t");
@@ -181,6 +184,28 @@ class CallsBrowserIT {
         try (Nginx nginx = Nginx.fromGuide(directory, List.of(start("streams")), "proxy_hide_header Muster-Socket;")) {
             assertThat(run(nginx.address(), "return join();")).isEqualTo("joined");
         }
+    }
+
+    @Test
+    void a_key_is_marked_with_the_time_of_the_node_once_the_page_knows_it() {
+        URI address = start("direct");
+        long beforeMillis = System.currentTimeMillis();
+
+        String[] keys = ((String) run(address, """
+                const now = Date.now;
+                Date.now = () => now() - 600000;
+                const next = async () => (await call("/key")).text();
+                const first = await next();
+                let marked;
+                do marked = await next(); while (!marked.startsWith("muster-once:"));
+                Date.now = now;
+                return `${first} ${marked} ${await next()}`;
+                """)).split(" ", -1);
+
+        assertThat(keys[0]).doesNotStartWith("muster-once:");
+        assertThat(Long.parseLong(keys[1].split(":", -1)[1]))
+                .isBetween(beforeMillis, System.currentTimeMillis() + 1000);
+        assertThat(keys[2]).as("after the clock was set").doesNotStartWith("muster-once:");
     }
 
     @Test

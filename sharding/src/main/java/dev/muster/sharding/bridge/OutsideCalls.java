@@ -3,6 +3,7 @@ package dev.muster.sharding.bridge;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
@@ -17,9 +18,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of callers outside the cluster. Unlike {@link EntityRef}, it has the entity compare the content of
- * requests that have the same key, and it takes the parent of the ask's span as an argument. A null
- * timeout selects the default.
+ * Sends the requests of callers outside the cluster. Unlike {@link EntityRef}, it binds an idempotency key to the
+ * caller's principal too, and it takes the parent of the ask's span as an argument. A null timeout selects the default.
  */
 public final class OutsideCalls {
     private OutsideCalls() {}
@@ -62,9 +62,7 @@ public final class OutsideCalls {
     }
 
     /**
-     * Like {@link EntityRef#once(String, Instant)}, and shares its keys. If the key was used here for other content
-     * or by another principal,
-     * the stage fails with the reason {@code KEY_REUSED}.
+     * Like {@link EntityRef#once(String, Instant)}, and shares its keys.
      *
      * @param request the request that {@code sent} was decoded and upcast to
      */
@@ -79,7 +77,7 @@ public final class OutsideCalls {
         RequestFingerprint fingerprint;
         try {
             fingerprint = RequestHasher.fingerprint(target.protocol(), sent.name(), sent.json(), request)
-                    .withCaller(RequestFingerprint.callerOf(sent.principal()));
+                    .withPrincipal(RequestFingerprint.hashPrincipal(sent.principal()));
         } catch (UnserializableMessage unserializable) {
             return ContextualFuture.failed(unserializable);
         }
@@ -88,6 +86,16 @@ public final class OutsideCalls {
                 timeout,
                 new IdempotencyKey(key.text(), key.firstTried().toEpochMilli(), fingerprint),
                 parent);
+    }
+
+    /**
+     * Like {@link EntityRef#once(String, Instant)}, on behalf of a principal, which is null if the caller is anonymous.
+     * A reference that is not a node's own, such as a test's, only gets the key.
+     */
+    public static <E extends Entity<E>> OnceRef<E> once(EntityRef<E> entity, Key key, @Nullable String principal) {
+        return entity instanceof OutsideTarget<?>
+                ? targetOf(entity).onceAs(RequestFingerprint.hashPrincipal(principal), key.text(), key.firstTried())
+                : entity.once(key.text(), key.firstTried());
     }
 
     /** Returns the encoded size of the reply with which a stage from this class has completed, or 0 for a small one. */

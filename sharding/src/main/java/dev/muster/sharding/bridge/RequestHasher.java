@@ -3,7 +3,6 @@ package dev.muster.sharding.bridge;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.RequestFingerprint.Hash;
@@ -27,10 +26,8 @@ final class RequestHasher {
      * @param request the decoded request, after its upcast if it has one
      */
     static RequestFingerprint fingerprint(TypeProtocol protocol, String sentName, byte[] json, Object request) {
-        EncodedValue value = protocol.encodeRequestCanonically(request);
         return new RequestFingerprint(
-                Hash.of(sentName, normalize(json)),
-                Hash.of(value.name(), value.cbor().bytes()));
+                Hash.of(sentName, normalize(json)), Hash.of(protocol.encodeRequestCanonically(request)));
     }
 
     /** Returns a form that does not depend on white space, escapes, the order of members or the notation of numbers. */

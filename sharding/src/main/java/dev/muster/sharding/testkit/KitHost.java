@@ -12,6 +12,7 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.EntityBehavior;
@@ -25,6 +26,7 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.spi.SentMessage;
 import dev.muster.sharding.testkit.simulation.FaultInjector;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
@@ -131,7 +133,9 @@ public final class KitHost<E extends Entity<E>> {
     public List<Object> askOnce(
             String key, Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
         protocol.requireIdempotencySupport();
-        return ask(request, new IdempotencyKey(key, now().toEpochMilli()).forRequest(protocol, request), onComplete);
+        IdempotencyKey sentKey = new IdempotencyKey(key, now().toEpochMilli())
+                .forRequest(protocol, request, RequestContext.current(), RequestFingerprint.UNKNOWN);
+        return ask(request, sentKey, onComplete);
     }
 
     /**

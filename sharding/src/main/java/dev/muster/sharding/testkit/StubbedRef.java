@@ -14,6 +14,7 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.subscription.Feeds;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
@@ -85,6 +86,8 @@ record StubbedRef<E extends Entity<E>>(
     /** Returns a reference that ignores the idempotency key, because the test chooses the reply to every request. */
     @Override
     public OnceRef<E> once(String key, Instant firstTried) {
+        IdempotencyKey unused = new IdempotencyKey(key, firstTried.toEpochMilli()); // It validates the key.
+        TypeProtocol.requireIdempotencySupport(type);
         return new OnceRef<>() {
             @Override
             public <R> CompletionStage<R> ask(Request<E, R> request) {

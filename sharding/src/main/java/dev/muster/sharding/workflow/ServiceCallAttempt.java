@@ -2,6 +2,7 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.BlockingService;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.RetryAfter;
 import dev.muster.sharding.Workflow;
@@ -211,15 +212,16 @@ public final class ServiceCallAttempt {
         if (permit != null) {
             permit.onCallEnded();
         }
-        boolean isRejected = cause instanceof RequestRejected;
+        // The refusal of a reused key does not prove that the call has had no effect.
+        RequestRejected rejected =
+                cause instanceof RequestRejected typed && typed.outcome() != RequestOutcome.UNKNOWN ? typed : null;
+        boolean isRejected = rejected != null;
         String reason = cause == null
                 ? ""
                 : isRejected ? String.valueOf(cause.getMessage()) : StepInvoker.describeFailure(cause);
         Result result = cause == null
                 ? Result.success(value)
-                : cause instanceof RequestRejected rejected
-                        ? Result.rejection(WorkflowRejections.codeForCaller(rejected), reason)
-                        : null;
+                : rejected != null ? Result.rejection(WorkflowRejections.codeForCaller(rejected), reason) : null;
         if (cause == null) {
             success.complete(true);
         }

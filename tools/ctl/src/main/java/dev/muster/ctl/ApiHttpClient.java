@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +26,6 @@ final class ApiHttpClient {
 
     /** Lets the node's own report of a timeout arrive. */
     private static final Duration RESPONSE_GRACE = Duration.ofSeconds(1);
-
-    private static final Pattern UUID_V7 =
-            Pattern.compile("\\p{XDigit}{8}-\\p{XDigit}{4}-7\\p{XDigit}{3}-[89abAB]\\p{XDigit}{3}-\\p{XDigit}{12}");
 
     private final String baseUrl;
     private final Endpoint endpoint;
@@ -45,13 +41,9 @@ final class ApiHttpClient {
             byte[] body,
             @Nullable String key,
             @Nullable Instant firstTried) {
-        /**
-         * Returns the call for a retry. A version 7 UUID contains its own time, which may be that of an earlier run.
-         */
+        /** Returns the call for a retry, which states the time of the first attempt. */
         Call asRetryOf(Instant start) {
-            return key == null || firstTried != null || UUID_V7.matcher(key).matches()
-                    ? this
-                    : new Call(type, id, request, body, key, start);
+            return key == null || firstTried != null ? this : new Call(type, id, request, body, key, start);
         }
     }
 

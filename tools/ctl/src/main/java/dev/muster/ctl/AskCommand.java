@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
         exitCodeListHeading = "Exit codes:%n",
         exitCodeList = {
             "0:The entity replied.",
-            "1:The entity rejected the request, or the key was used for another request.",
+            "1:The entity rejected the request.",
             "2:The arguments are invalid, or the request is not exposed. Nothing happened.",
             "3:The API is unreachable, unavailable or overloaded. Nothing happened.",
             "4:Access was denied. Nothing happened.",

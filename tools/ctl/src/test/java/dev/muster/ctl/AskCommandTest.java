@@ -126,10 +126,10 @@ class AskCommandTest {
     }
 
     @Test
-    void a_key_that_was_used_for_another_body_exits_with_1() {
+    void a_key_that_was_used_for_another_body_exits_with_6() {
         ask("reused", "Add", "{\"by\": 1}", "--key", "k");
 
-        assertFails(ask("reused", "Add", "{\"by\": 2}", "--key", "k"), 1, "key-reused");
+        assertFails(ask("reused", "Add", "{\"by\": 2}", "--key", "k"), 6, "key-reused");
     }
 
     @Test

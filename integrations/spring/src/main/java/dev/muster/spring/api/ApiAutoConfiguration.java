@@ -14,7 +14,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 
-/** Serves the node's HTTP API, if it has one, in the application's web stack, and gives web requests their contexts. */
+/** Serves the node's HTTP API, if it has one, in the application's web stack, and gives web requests their contexts and keys. */
 @AutoConfiguration(afterName = "dev.muster.spring.sse.ServerSentEventsAutoConfiguration")
 @ConditionalOnWebApplication
 final class ApiAutoConfiguration {
@@ -40,6 +40,11 @@ final class ApiAutoConfiguration {
         }
 
         @Bean
+        ServletCallResolver musterCallResolver() {
+            return new ServletCallResolver();
+        }
+
+        @Bean
         @ConditionalOnBean(RequestContextResolver.class)
         CurrentContextFilter musterContextFilter(PrincipalContexts contexts, ServletApiMapping api) {
             return new CurrentContextFilter(contexts, api);
@@ -50,6 +55,11 @@ final class ApiAutoConfiguration {
     @ConditionalOnClass(name = "org.springframework.web.reactive.HandlerMapping")
     @ConditionalOnBean(name = "musterEventsWriter")
     static final class Reactive {
+        @Bean
+        ReactiveCallResolver musterCallResolver() {
+            return new ReactiveCallResolver();
+        }
+
         @Bean
         ReactivePeers musterApiPeers(ApiMount mount) {
             return new ReactivePeers(mount);

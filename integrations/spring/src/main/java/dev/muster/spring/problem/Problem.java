@@ -12,6 +12,7 @@ import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.InvalidPageToken;
 import dev.muster.runtime.ViewUnavailable;
 import dev.muster.runtime.coordination.NotAcquired;
+import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.web.RetryStream;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
@@ -143,7 +144,7 @@ record Problem(
 
     /** Keeps a page from repeating a keyed call whose ask had no key, and so could take effect twice. */
     void markIgnoredKey(Function<String, @Nullable String> requestHeader, BiConsumer<String, String> addHeader) {
-        if (requestHeader.apply("Idempotency-Key") != null
+        if (requestHeader.apply(IdempotencyHeaders.KEY) != null
                 && (UnkeyedAsk.marks(failure) || failure instanceof LevelNotReached)) {
             addHeader.accept(KEY_IGNORED, "1");
             addHeader.accept("Access-Control-Expose-Headers", KEY_IGNORED);

@@ -129,6 +129,40 @@ class SecuredApiTest {
     @ParameterizedTest
     @EnumSource
     @Tag("slow")
+    void the_key_of_a_controller_belongs_to_its_user(Stack stack) {
+        RunningApi app = app(stack);
+        HttpRequest.Builder keyless = app.get("/shop/keyed").header("Authorization", LOGIN);
+
+        HttpResponse<String> first =
+                app.sendAsync(keyless.copy().header("Idempotency-Key", "a%20b")).join();
+
+        assertThat(describe(first)).isEqualTo("200 1");
+        assertThat(first.headers().firstValue("Muster-Time-Ms")).isPresent();
+        assertThat(app.send(keyless.copy().header("Idempotency-Key", "\"a b\"")))
+                .isEqualTo("200 1");
+        assertThat(app.send(app.get("/shop/keyed")
+                        .header("Authorization", loginOf("ann"))
+                        .header("Idempotency-Key", "a b")))
+                .startsWith("409 ")
+                .contains("\"outcome\":\"unknown\"");
+        assertThat(app.send(keyless)).startsWith("400 ");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("slow")
+    void a_controller_and_the_api_share_their_keys(Stack stack) {
+        HttpRequest.Builder api =
+                call(stack, "Counter/shared/Add", "{\"by\": 1}").header("Idempotency-Key", "k");
+        HttpRequest.Builder controller =
+                call(stack, "Counter/shared/Increment", "").header("Idempotency-Key", "k");
+
+        assertThat(List.of(app(stack).send(api), app(stack).send(controller))).containsOnly("200 1");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("slow")
     void an_idempotency_key_is_honored(Stack stack) {
         HttpRequest.Builder add = call(stack, "Counter/once/Add", "{\"by\": 1}").header("Idempotency-Key", "k");
 

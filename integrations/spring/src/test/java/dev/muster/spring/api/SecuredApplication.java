@@ -1,8 +1,10 @@
 package dev.muster.spring.api;
 
 import dev.muster.runtime.api.Caller;
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.RequestContext;
 import dev.muster.spring.Entities;
+import dev.muster.spring.IdempotentCall;
 import dev.muster.spring.NodeCustomizer;
 import dev.muster.spring.RequestContextResolver;
 import jakarta.servlet.Filter;
@@ -189,6 +191,19 @@ class SecuredApplication {
         @GetMapping("/explicit")
         CompletionStage<String> explicit(Principal principal) {
             return counters.get("a").withContext(contexts.contextOf(principal)).ask(new Counter.GetContext());
+        }
+
+        @PostMapping("/api/entities/Counter/{id}/Increment")
+        CompletionStage<Long> increment(@PathVariable("id") String id, Principal principal, IdempotentCall call) {
+            EntityRef<Counter> counter = counters.get(id).withContext(contexts.contextOf(principal));
+            return call.once(counter).ask(new Counter.Add(1));
+        }
+
+        /** It has no context, so only the principal distinguishes the callers. */
+        @GetMapping("/keyed")
+        CompletionStage<Long> keyed(IdempotentCall call) {
+            return call.once(counters.get("keyed").withContext(RequestContext.empty()))
+                    .ask(new Counter.Add(1));
         }
 
         @GetMapping("/failing")

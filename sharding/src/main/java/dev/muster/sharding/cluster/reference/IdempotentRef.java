@@ -14,9 +14,13 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Asks an entity with an idempotency key, and retries transient failures. Thread safe. */
-record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key)
-        implements OnceRef<E> {
+/**
+ * Asks an entity with an idempotency key, and retries transient failures. Thread safe.
+ *
+ * @param principal see {@link dev.muster.sharding.foundation.request.RequestFingerprint#principal}
+ */
+record IdempotentRef<E extends Entity<E>>(
+        ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key, long principal) implements OnceRef<E> {
     /** A call, its current attempt, its key and a small request. */
     private static final int CALL_BYTES = 1 << 10;
 
@@ -54,7 +58,7 @@ record IdempotentRef<E extends Entity<E>>(ShardedRef<E> entity, EntityGateway ga
         IdempotencyKey sentKey;
         try {
             target = entity.withFixedBody(request);
-            sentKey = key.forRequest(gateway.protocol(), request);
+            sentKey = key.forRequest(gateway.protocol(), request, context, principal);
         } catch (UnserializableMessage unserializable) {
             return ShardedRef.failBeforeSending(unserializable, activity);
         }

@@ -32,6 +32,7 @@ import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestDelivery.Purpose;
+import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.subscription.Feeds;
 import dev.muster.sharding.foundation.subscription.PollTarget;
@@ -158,7 +159,11 @@ public final class ShardedRef<E extends Entity<E>>
             @Nullable IdempotencyKey key,
             Tracer.@Nullable Parent parent) {
         if (key != null) {
-            IdempotentRef<E> once = new IdempotentRef<>(this, gateway, key);
+            IdempotentRef<E> once = new IdempotentRef<>(
+                    this,
+                    gateway,
+                    key,
+                    Objects.requireNonNull(key.fingerprint()).principal());
             return once.ask(
                     request,
                     timeout == null ? once.defaultTimeout() : timeout,
@@ -217,7 +222,12 @@ public final class ShardedRef<E extends Entity<E>>
 
     @Override
     public OnceRef<E> once(String key, Instant firstTried) {
-        return new IdempotentRef<>(this, gateway, new IdempotencyKey(key, firstTried.toEpochMilli()));
+        return onceAs(RequestFingerprint.UNKNOWN, key, firstTried);
+    }
+
+    @Override
+    public OnceRef<E> onceAs(long principal, String key, Instant firstTried) {
+        return new IdempotentRef<>(this, gateway, new IdempotencyKey(key, firstTried.toEpochMilli()), principal);
     }
 
     @Override

@@ -60,7 +60,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
         } else if (message instanceof StoredEvent) {
             return "E";
         } else if (message instanceof StoredDeliveryState stored) {
-            return stored.part().entries().isEmpty() ? "K" : "M";
+            return DeliveryRecordCodec.needsEntries(stored.part()) ? "M" : "K";
         } else if (message instanceof StoredPatch) {
             return "SP";
         } else if (message instanceof StoredState stored && stored.checkpoint() != null) {
@@ -68,7 +68,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
         } else if (message instanceof StoredState stored) {
             return stored.deliveryState().isEmpty()
                     ? "S"
-                    : stored.deliveryState().entries().isEmpty() ? "T" : "U";
+                    : DeliveryRecordCodec.needsEntries(stored.deliveryState()) ? "U" : "T";
         } else if (message instanceof RememberedEntities) {
             return "L";
         } else if (message instanceof WakeupEntries) {
@@ -139,7 +139,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
     }
 
     private static void writeDeliveryState(DeliveryRecord ledger, FrameWriter out) {
-        if (!ledger.entries().isEmpty()) {
+        if (DeliveryRecordCodec.needsEntries(ledger)) {
             DeliveryRecordCodec.writeWithEntries(ledger, out);
         } else if (!ledger.isEmpty()) {
             DeliveryRecordCodec.writeRepliesOnly(ledger, out);

@@ -228,9 +228,9 @@ public final class StreamItemCodec {
     }
 
     /**
-     * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint and the time left for all
-     * attempts. An ask without a key has its purpose in place of the last two. So has the result of a pipe, whose timeout
-     * is ignored.
+     * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint, the time left for all attempts and
+     * the caller. An ask without a key has its purpose in place of the last three. So has the result of a pipe, whose
+     * timeout is ignored.
      */
     private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
         long remainingMillis =
@@ -247,8 +247,8 @@ public final class StreamItemCodec {
                 out.writeBytes(fingerprint == null ? new byte[0] : fingerprint.toBytes());
                 if (delivery.replyTo() instanceof ExpiringAsk ask) {
                     out.writeVarint(ask.callerRemainingMillis());
-                    if (fingerprint != null && fingerprint.caller() != RequestFingerprint.UNKNOWN_CALLER) {
-                        out.writeZigzag(fingerprint.caller());
+                    if (fingerprint != null) {
+                        out.writeZigzag(fingerprint.principal()).writeZigzag(fingerprint.separateContext());
                     }
                 }
             }
@@ -427,7 +427,8 @@ public final class StreamItemCodec {
             callerTimeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
         }
         if (key instanceof IdempotencyKey keyed && keyed.fingerprint() != null && in.hasMoreInSection(end)) {
-            key = keyed.withFingerprint(keyed.fingerprint().withCaller(in.readZigzag()));
+            RequestFingerprint sent = keyed.fingerprint().withPrincipal(in.readZigzag());
+            key = keyed.withFingerprint(in.hasMoreInSection(end) ? sent.withSeparateContext(in.readZigzag()) : sent);
         }
         Purpose purpose = key == null ? readPurpose(in, end) : Purpose.CALL;
         in.endSection(end);

@@ -54,14 +54,14 @@ final class Segments {
 
     static byte[] encode(List<StoredReply> segment) {
         FrameWriter out = new FrameWriter(VERSION);
-        DeliveryRecordCodec.writeRepliesOnly(new DeliveryRecord(0, segment, List.of()), out);
+        DeliveryRecordCodec.writeWithEntries(new DeliveryRecord(0, segment, List.of()), out);
         return out.toBytes();
     }
 
     /** Returns the replies by their keys. */
     static Map<String, StoredReply> decode(byte[] bytes) {
         Map<String, StoredReply> replies = new HashMap<>();
-        DeliveryRecordCodec.readRepliesOnly(new FrameReader(bytes, VERSION))
+        DeliveryRecordCodec.readWithEntries(new FrameReader(bytes, VERSION))
                 .replies()
                 .forEach(reply -> replies.put(reply.key().text(), reply));
         return replies;

@@ -61,6 +61,11 @@ public final class DeliveryRecordCodec {
 
     private DeliveryRecordCodec() {}
 
+    /** Returns whether {@link #writeRepliesOnly} would lose a part of the record. */
+    public static boolean needsEntries(DeliveryRecord deliveryRecord) {
+        return !deliveryRecord.entries().isEmpty() || StoredCallers.areNeededFor(deliveryRecord.replies());
+    }
+
     public static void writeRepliesOnly(DeliveryRecord deliveryRecord, FrameWriter out) {
         out.writeZigzag(deliveryRecord.evictedBeforeMillis())
                 .writeVarint(deliveryRecord.replies().size());
@@ -93,10 +98,10 @@ public final class DeliveryRecordCodec {
         if (fingerprint == null) {
             return answer;
         }
-        byte[] embedded = fingerprint.toStoredBytes();
         if (answer.status() == ReplyStatus.SUCCESS) {
-            return new EncodedReply(answer.status(), Base64.getEncoder().encodeToString(embedded), answer.value());
+            return new EncodedReply(answer.status(), fingerprint.toStoredText(), answer.value());
         }
+        byte[] embedded = fingerprint.toStoredBytes();
         Cbor code = withoutFingerprint(answer).value();
         ByteBuffer value = ByteBuffer.allocate(code.size() + embedded.length)
                 .put(code.bytes())
@@ -141,7 +146,8 @@ public final class DeliveryRecordCodec {
 
     public static void writeWithEntries(DeliveryRecord deliveryRecord, FrameWriter out) {
         writeRepliesOnly(deliveryRecord, out);
-        int count = 0;
+        List<DeliveryEntry> callers = StoredCallers.encode(deliveryRecord.replies());
+        int count = callers.size();
         for (DeliveryEntry entry : deliveryRecord.entries()) {
             count += entry instanceof DeliveryEntry.ProcessContext
                     ? 2
@@ -149,6 +155,7 @@ public final class DeliveryRecordCodec {
         }
         out.writeVarint(count);
         deliveryRecord.entries().forEach(entry -> writeEntry(entry, out));
+        callers.forEach(entry -> writeEntry(entry, out));
     }
 
     public static DeliveryRecord readWithEntries(FrameReader in) {
@@ -161,7 +168,8 @@ public final class DeliveryRecordCodec {
             DeliveryEntry entry = stored.next();
             entries.add(entry.equals(CONTEXT_MARK) ? takeEntryWithContext(stored) : entry);
         }
-        return new DeliveryRecord(repliesOnly.evictedBeforeMillis(), repliesOnly.replies(), entries);
+        return StoredCallers.decode(
+                new DeliveryRecord(repliesOnly.evictedBeforeMillis(), repliesOnly.replies(), entries));
     }
 
     private static DeliveryEntry takeEntryWithContext(Iterator<DeliveryEntry> afterMark) {

@@ -13,7 +13,7 @@ public record StoredReply(IdempotencyKey key, String requestName, long repliedAt
     public int estimatedBytes() {
         return 100
                 + 2 * key.text().length()
-                + (key.fingerprint() == null ? 0 : 72)
+                + (key.fingerprint() == null ? 0 : 160)
                 + answer.text().length()
                 + answer.value().size();
     }

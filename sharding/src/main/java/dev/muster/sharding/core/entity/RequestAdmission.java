@@ -174,14 +174,14 @@ public final class RequestAdmission {
         ArchiveLookup archived = instance.findInArchive(delivery);
         StoredReply reply = archived.reply() != null || stored == null ? archived.reply() : stored.findStoredReply(key);
         if (reply != null) {
-            return !key.hasOtherCallerThan(reply.key());
+            return !key.hasOtherPrincipalThan(reply.key());
         }
         ParkedRequest parked = instance.mailbox().findParked(id);
         KeyedRequests.Original first =
                 parked == null ? instance.mailbox().shard().unstoredReplies().find(id) : parked.original();
         return archived.mayHaveRun()
                 || (stored != null && stored.mayHaveForgotten(key))
-                || (first != null && !key.hasOtherCallerThan(first.key()))
+                || (first != null && !key.hasOtherPrincipalThan(first.key()))
                 || instance.mailbox().shard().recentOutcomes().hasOutcomeFor(delivery);
     }
 

@@ -77,13 +77,30 @@ public record KeyedRequests(TypeProtocol protocol) {
         if (!(copy.key() instanceof IdempotencyKey key && ended.key() instanceof IdempotencyKey first)) {
             return true;
         }
+        return (!isQueuePassed || key.equals(first)) && isRetry(ended, first, key, copy);
+    }
+
+    /**
+     * Returns the refusal of a request that reuses the key of one that has just succeeded, or null. It may be a retry that
+     * has changed, and would run again if that success was an erasure. A process compares its starts itself.
+     */
+    public @Nullable EncodedReply findRefusalAfter(Original succeeded, boolean isQueuePassed, RequestDelivery copy) {
+        return copy.key() instanceof IdempotencyKey key
+                        && succeeded.key() instanceof IdempotencyKey first
+                        && (!isQueuePassed || key.firstTriedMillis() == first.firstTriedMillis())
+                        && (key.hasOtherCallerThan(first)
+                                || (!protocol.startsProcess(copy.request()) && !isRetry(succeeded, first, key, copy)))
+                ? keyReused(copy, key)
+                : null;
+    }
+
+    private boolean isRetry(Original ended, IdempotencyKey first, IdempotencyKey key, RequestDelivery copy) {
         String name = copy.request() instanceof EncodedValue encoded
                 ? EntitySchema.stripVersion(encoded.name())
                 : WireNames.nameOf(copy.request().getClass());
-        return (!isQueuePassed || key.equals(first))
-                && !key.hasOtherContentThan(first)
-                && !key.hasOtherCallerThan(first)
-                && protocol.isSameRequest(name, ended.requestType());
+        return !key.hasOtherCallerThan(first)
+                && protocol.isSameRequest(name, ended.requestType())
+                && hasSameContent(first, key, copy.request());
     }
 
     /** Decides at the turn of a copy, whose decoded form is {@code request}. */
@@ -171,15 +188,20 @@ public record KeyedRequests(TypeProtocol protocol) {
         if (!(firstKey instanceof IdempotencyKey first && copy.key() instanceof IdempotencyKey key)) {
             return verdict;
         }
-        if (key.hasOtherCallerThan(first)) {
-            return new Answer(FailureCodec.keyReused(
-                    copy.label() + " has already used the idempotency key [" + first.text() + "] for another caller"));
-        }
-        boolean isSameClass = protocol.isSameRequest(firstName, request.getClass());
-        return isSameClass && (!key.hasOtherContentThan(first) || handlers.isRepeatedStart(request))
-                ? verdict
-                : new Answer(FailureCodec.keyReused(copy.label() + " has already used the idempotency key ["
-                        + first.text() + "] for another request: " + firstName
-                        + (isSameClass ? " with different content" : "")));
+        boolean isRetry = !key.hasOtherCallerThan(first)
+                && protocol.isSameRequest(firstName, request.getClass())
+                && (hasSameContent(first, key, request) || handlers.isRepeatedStart(request));
+        return isRetry ? verdict : new Answer(keyReused(copy, key));
+    }
+
+    /** The text is the same for every difference, so that it reveals nothing about the first request. */
+    private static EncodedReply keyReused(RequestDelivery copy, IdempotencyKey key) {
+        return FailureCodec.keyReused(copy.label() + " has already used the idempotency key [" + key.text()
+                + "] for another request or caller. That request may have taken effect");
+    }
+
+    private boolean hasSameContent(IdempotencyKey first, IdempotencyKey key, Object request) {
+        return !key.hasOtherContentThan(first)
+                || Objects.requireNonNull(first.fingerprint()).isOfEarlierForm(protocol, request);
     }
 }

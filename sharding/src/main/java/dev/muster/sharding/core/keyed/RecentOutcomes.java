@@ -92,7 +92,7 @@ public final class RecentOutcomes {
     public boolean hasOutcomeFor(RequestDelivery delivery) {
         Entry entry = find(delivery);
         return entry != null
-                && !(delivery.key() instanceof IdempotencyKey key && key.hasOtherCallerThan(entry.original.key()));
+                && !(delivery.key() instanceof IdempotencyKey key && key.hasOtherPrincipalThan(entry.original.key()));
     }
 
     /** Keeps the outcome of an arriving copy, however long that has to queue. Any thread may call this. */
@@ -108,7 +108,7 @@ public final class RecentOutcomes {
         return id == null ? null : entries.get(id);
     }
 
-    /** Answers a request if it is a copy of one that has an outcome here. */
+    /** Answers a request if it is a copy of one that has an outcome here, or reuses the key of such a success. */
     public boolean tryAnswer(RequestDelivery delivery) {
         Entry entry = find(delivery);
         if (entry == null) {
@@ -120,7 +120,13 @@ public final class RecentOutcomes {
         }
         entry.queuedCopy.compareAndSet(delivery, null);
         if (!isCopy) {
-            return false;
+            EncodedReply refusal = entry.reply.status() == ReplyStatus.SUCCESS
+                    ? table.findRefusalAfter(entry.original, entry.isQueuePassed, delivery)
+                    : null;
+            if (refusal != null) {
+                delivery.replyTo().replyEncoded(refusal);
+            }
+            return refusal != null;
         }
         if (!entry.mayRead.test(delivery)) {
             delivery.replyTo()

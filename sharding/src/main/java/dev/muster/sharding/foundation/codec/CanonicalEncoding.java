@@ -66,7 +66,7 @@ public final class CanonicalEncoding {
         }
     }
 
-    private static byte[] toBytes(JsonNode node) {
+    static byte[] toBytes(JsonNode node) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator out = WireCodec.MAPPER.createGenerator(bytes)) {
             write(node, out);

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -200,7 +201,16 @@ public final class TypeProtocol {
      * @throws IllegalStateException if the type is not persistent
      */
     public void requireIdempotencySupport() {
-        if (!isPersistent()) {
+        requireIdempotencySupport(name, isPersistent());
+    }
+
+    /** Does the same for the entities of a class. */
+    public static void requireIdempotencySupport(Class<?> entityClass) {
+        requireIdempotencySupport(WireNames.nameOf(entityClass), isPersistent(entityClass));
+    }
+
+    private static void requireIdempotencySupport(String name, boolean isPersistent) {
+        if (!isPersistent) {
             throw new IllegalStateException("once(...) is for entities that store their events or their state; " + name
                     + " stores nothing, so it would lose its replies after a failure");
         }
@@ -212,9 +222,11 @@ public final class TypeProtocol {
      * @throws IllegalArgumentException if the class is not persistent
      */
     public static void requireInboxSupport(Class<?> entityClass) {
-        requireInboxSupport(
-                WireNames.nameOf(entityClass),
-                isDurable(entityClass) || EventSourcedEntity.class.isAssignableFrom(entityClass));
+        requireInboxSupport(WireNames.nameOf(entityClass), isPersistent(entityClass));
+    }
+
+    private static boolean isPersistent(Class<?> entityClass) {
+        return isDurable(entityClass) || EventSourcedEntity.class.isAssignableFrom(entityClass);
     }
 
     /** Verifies that entities of this type can receive outbox messages. */
@@ -238,6 +250,18 @@ public final class TypeProtocol {
     public EncodedValue encodeRequestCanonically(Object request) {
         RequestTypes.RequestType type = requests.getByClass(request.getClass());
         return new EncodedValue(type.name(), CanonicalEncoding.encode(type.request(), request));
+    }
+
+    /** Tests the canonical encodings that decode to a request, which may still be encoded. See {@link EarlierForms}. */
+    public boolean anyEarlierFormMatches(Object request, Predicate<EncodedValue> test) {
+        try {
+            Object decoded = request instanceof EncodedValue encoded ? decodeRequest(encoded) : request;
+            RequestType type = requests.getByClass(decoded.getClass());
+            return EarlierForms.anyMatch(
+                    type.request(), decoded, form -> test.test(new EncodedValue(type.name(), form)));
+        } catch (Throwable unreadable) { // Constructors and accessors are user code.
+            return false;
+        }
     }
 
     public EncodedValue encodeRequest(Object request) {

@@ -41,7 +41,7 @@ public record FailureProblem(
                         FailureReason.WRITE_FAILED, 502,
                         FailureReason.OVERLOADED, 503),
                 null),
-        ROUTE(Map.of(FailureReason.OVERLOADED, 503), 500),
+        ROUTE(Map.of(FailureReason.OVERLOADED, 503, FailureReason.KEY_REUSED, 422), 500),
         /** A route whose handler has read the idempotency key, so that the client may retry every temporary failure. */
         KEYED_ROUTE(
                 Map.of(
@@ -56,7 +56,9 @@ public record FailureProblem(
                         FailureReason.WRITE_FAILED,
                         503,
                         FailureReason.TIMEOUT,
-                        504),
+                        504,
+                        FailureReason.KEY_REUSED,
+                        422),
                 500);
 
         @SuppressWarnings("ImmutableEnumChecker") // It comes from Map.of.
@@ -154,24 +156,25 @@ public record FailureProblem(
         };
     }
 
-    /** Muster's own rejections name the entity and the earlier request, which may be another caller's. */
+    /** Muster's own rejections name the entity. */
     private static String summaryOf(EntityException failure) {
         return switch (failure.reason()) {
-            case KEY_REUSED -> "The idempotency key has already been used for another request, body or caller.";
             case KEY_FROM_THE_FUTURE ->
                 "The time of the first attempt is more than a minute ahead of the server's clock.";
             default -> failure.safeMessage();
         };
     }
 
-    /** Returns the problem for a request that cannot change anything, however it fails. */
+    /** Returns the problem for a request that cannot change anything. The first use of its key may have. */
     public FailureProblem withoutEffect() {
-        return new FailureProblem(type, status, code, summary, RequestOutcome.NOT_APPLIED);
+        return type == ProblemType.KEY_REUSED
+                ? this
+                : new FailureProblem(type, status, code, summary, RequestOutcome.NOT_APPLIED);
     }
 
     /** Returns the summary, followed by what it means for a retry. */
     public String detail() {
-        if (isOutcomeUnknown()) {
+        if (isOutcomeUnknown() && type != ProblemType.KEY_REUSED) { // Its summary states the outcome.
             return summary + " " + UNKNOWN_OUTCOME;
         }
         return type == ProblemType.OVERLOADED || type == ProblemType.UNAVAILABLE || type == ProblemType.TIMEOUT

@@ -14,7 +14,7 @@ public enum ProblemType {
     KEY_EXPIRED(410, true, "The idempotency key has expired"),
     BODY_TOO_LARGE(413, false, "The body is too large"),
     UNSUPPORTED_MEDIA_TYPE(415, false, "The body is not JSON"),
-    KEY_REUSED(422, false, "The idempotency key was used for another request"),
+    KEY_REUSED(422, true, "The idempotency key was used for another request"),
     OVERLOADED(429, false, "The service is overloaded"),
     HEADERS_TOO_LARGE(431, false, "The path or the headers are too large"),
     INTERNAL_ERROR(500, false, "The request could not be sent"),

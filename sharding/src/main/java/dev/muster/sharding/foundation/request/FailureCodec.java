@@ -200,7 +200,9 @@ public final class FailureCodec {
             case REJECTED ->
                 new RequestFailure(
                         decodeRejection(value),
-                        isApplied(value) ? RequestOutcome.APPLIED : NOT_APPLIED,
+                        isApplied(value)
+                                ? RequestOutcome.APPLIED
+                                : unknownIf(decodeRejection(value) == FailureReason.KEY_REUSED),
                         text,
                         null,
                         decodeCode(value));
@@ -229,8 +231,8 @@ public final class FailureCodec {
         };
     }
 
-    private static RequestOutcome unknownIf(boolean wasParked) {
-        return wasParked ? UNKNOWN : NOT_APPLIED;
+    private static RequestOutcome unknownIf(boolean mayHaveRun) {
+        return mayHaveRun ? UNKNOWN : NOT_APPLIED;
     }
 
     private static FailureReason decodeRejection(Cbor value) {

@@ -1,7 +1,7 @@
 package dev.muster.sharding.foundation.request;
 
 import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param text the key, of 1 to 200 characters
  * @param firstTriedMillis the time of the first attempt, by the caller's clock
- * @param fingerprint identifies the request's content, or null if the content is not to be compared
+ * @param fingerprint identifies the request's content and its caller; null if 439c92586 has sent or stored it without one
  */
 public record IdempotencyKey(
         String text, long firstTriedMillis, @Nullable RequestFingerprint fingerprint) implements DeliveryKey {
@@ -66,17 +66,15 @@ public record IdempotencyKey(
     }
 
     /**
-     * Returns the key with which to send a request. {@code once} ignores contents, except that a process must reject a
-     * start with another plan.
+     * Returns the key with which to send a request.
+     *
+     * @throws dev.muster.sharding.UnserializableMessage if the request cannot be encoded
      */
-    public IdempotencyKey forRequest(TypeProtocol protocol, Object request) {
-        if (fingerprint != null || !protocol.startsProcess(request)) {
-            return this;
-        }
-        EncodedValue start = protocol.encodeRequestCanonically(request);
-        RequestFingerprint.Hash hash =
-                RequestFingerprint.Hash.of(start.name(), start.cbor().bytes());
-        return withFingerprint(new RequestFingerprint(hash, hash));
+    public IdempotencyKey forRequest(TypeProtocol protocol, Object request, RequestContext context, long principal) {
+        RequestFingerprint withContext = fingerprint == null
+                ? RequestFingerprint.of(protocol, request, context)
+                : fingerprint.withSeparateContext(RequestFingerprint.hashContext(context));
+        return withFingerprint(withContext.withPrincipal(principal));
     }
 
     /** Returns whether both keys have a fingerprint, and the fingerprints show that the requests differ. */
@@ -84,11 +82,19 @@ public record IdempotencyKey(
         return fingerprint != null && other.fingerprint != null && fingerprint.conflictsWith(other.fingerprint);
     }
 
-    /** Returns whether the first use of this key is known to belong to another caller of the HTTP API. */
-    public boolean hasOtherCallerThan(@Nullable DeliveryKey first) {
+    /** Returns whether the first use of this key is known to belong to another caller. */
+    public boolean hasOtherCallerThan(IdempotencyKey first) {
+        return fingerprint != null && first.fingerprint != null && fingerprint.hasOtherCallerThan(first.fingerprint);
+    }
+
+    /**
+     * Returns whether the first use of this key is known to belong to another principal. Another context is no proof of
+     * that, because a user's context can change, for example with a role.
+     */
+    public boolean hasOtherPrincipalThan(@Nullable DeliveryKey first) {
         return fingerprint != null
                 && first instanceof IdempotencyKey other
                 && other.fingerprint != null
-                && fingerprint.hasOtherCallerThan(other.fingerprint);
+                && fingerprint.hasOtherPrincipalThan(other.fingerprint);
     }
 }

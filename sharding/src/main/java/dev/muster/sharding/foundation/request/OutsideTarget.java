@@ -2,11 +2,13 @@ package dev.muster.sharding.foundation.request;
 
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.Tracer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,9 @@ public interface OutsideTarget<E extends Entity<E>> {
             @Nullable Duration timeout,
             @Nullable IdempotencyKey key,
             Tracer.@Nullable Parent parent);
+
+    /** Like {@link EntityRef#once(String, Instant)}, for the caller with this hash of its principal. */
+    OnceRef<E> onceAs(long principal, String key, Instant firstTried);
 
     /** Sends one of Muster's own requests, which the entity's {@code checkRequests} does not see. */
     <R> CompletionStage<R> askUnchecked(Request<E, R> request, @Nullable Duration timeout);

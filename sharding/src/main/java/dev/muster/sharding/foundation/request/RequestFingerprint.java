@@ -1,55 +1,46 @@
 package dev.muster.sharding.foundation.request;
 
+import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Base64;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the content of a request, so that an entity can detect an idempotency key that is reused for other
- * content.
+ * Identifies the content and the caller of a request, so that an entity can detect a reused idempotency key. Immutable.
  *
- * <p>It has two hashes, because neither the body nor the decoded request alone identifies a retry. One body can decode
- * to different requests: a default may depend on the time, and a release may change a default or add an upcast. And
- * different bodies can decode to one request: a set has no order, and a constructor may normalize its arguments.
+ * <p>A call to the HTTP API has two hashes of its content, because neither the body nor the decoded request alone
+ * identifies a retry. One body can decode to different requests: a default may depend on the time, and a release may
+ * change a default or add an upcast. And different bodies can decode to one request: a set has no order, and a
+ * constructor may normalize its arguments.
  *
- * @param body the hash of the request as the caller sent it
- * @param value the hash of the request as the handler receives it
- * @param caller the result of {@link #callerOf}, or {@link #UNKNOWN_CALLER}
+ * <p>The caller is a hash of the request's context, and one of its principal if it has any. The encoding is that of
+ * 439c92586, which has no field for the context. A request without a body has the context in the body's place. For one
+ * with a body, frames and stored records carry the context {@linkplain #separateContext separately}.
  */
-public record RequestFingerprint(Hash body, Hash value, long caller) {
+public final class RequestFingerprint {
     static final int BYTES = 2 * (Integer.BYTES + Long.BYTES);
 
-    /** The caller of a request from inside the cluster, or from a release that does not record callers. */
-    public static final long UNKNOWN_CALLER = 0;
+    /** The principal of a request from Java code, and the context of one that 439c92586 has sent or stored. */
+    public static final long UNKNOWN = 0;
 
-    private static final long ANONYMOUS_CALLER = 1;
+    private static final long ANONYMOUS = 1;
+    private static final long EMPTY_CONTEXT = 1;
+    private static final int NO_BODY_VERSION = 0x8000_0001;
     private static final int BYTES_WITH_PRINCIPAL = 1 + BYTES + Long.BYTES;
 
-    public RequestFingerprint(Hash body, Hash value) {
-        this(body, value, UNKNOWN_CALLER);
-    }
+    private final Hash body;
+    private final Hash value;
+    private final long principal;
+    private final long context;
 
-    /** Hashes a principal, which is null for an anonymous caller. The sign bit separates it from the constants. */
-    public static long callerOf(@Nullable String principal) {
-        return principal == null
-                ? ANONYMOUS_CALLER
-                : Hash.of("", principal.getBytes(StandardCharsets.UTF_8)).content() | Long.MIN_VALUE;
-    }
-
-    public RequestFingerprint withCaller(long newCaller) {
-        return new RequestFingerprint(body, value, newCaller);
-    }
-
-    /** Returns whether the first request belongs to a principal, and this one is known to have another caller. */
-    boolean hasOtherCallerThan(RequestFingerprint first) {
-        return first.hasPrincipal() && caller != UNKNOWN_CALLER && caller != first.caller;
-    }
-
-    private boolean hasPrincipal() {
-        return caller < 0;
-    }
+    /** Cached, because a durable entity writes its stored replies with every state. */
+    private @Nullable String storedText;
 
     /**
      * The hash of one form of a request.
@@ -59,23 +50,139 @@ public record RequestFingerprint(Hash body, Hash value, long caller) {
     public record Hash(int version, long content) {
         /** Hashes one form of a request. Hashes are stored, so this must never change. */
         public static Hash of(String versionedName, byte[] content) {
-            try {
-                byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
-                return new Hash(
-                        versionedName.hashCode(), ByteBuffer.wrap(digest).getLong());
-            } catch (NoSuchAlgorithmException impossible) {
-                throw new AssertionError("Every Java platform has SHA-256", impossible);
-            }
+            return new Hash(versionedName.hashCode(), digest(content));
+        }
+
+        public static Hash of(EncodedValue canonical) {
+            return of(canonical.name(), canonical.cbor().bytes());
         }
     }
 
     /**
-     * Returns whether the two requests are known to differ. In doubt they count as equal, because a caller whose retry
-     * is refused might send it again with a new key.
+     * Creates a fingerprint with an unknown caller.
+     *
+     * @param body the hash of the request as the caller sent it
+     * @param value the hash of the request as the handler receives it
+     */
+    public RequestFingerprint(Hash body, Hash value) {
+        this(body, value, UNKNOWN, body.version() == NO_BODY_VERSION ? body.content() : UNKNOWN);
+    }
+
+    private RequestFingerprint(Hash body, Hash value, long principal, long context) {
+        this.body = body;
+        this.value = value;
+        this.principal = principal;
+        this.context = context;
+    }
+
+    /** Returns the fingerprint of a request from Java code, which has no body. */
+    public static RequestFingerprint of(TypeProtocol protocol, Object request, RequestContext context) {
+        return new RequestFingerprint(
+                new Hash(NO_BODY_VERSION, hashContext(context)), Hash.of(protocol.encodeRequestCanonically(request)));
+    }
+
+    /** Hashes a principal, which is null for an anonymous caller. The sign bit separates it from the constants. */
+    public static long hashPrincipal(@Nullable String principal) {
+        return principal == null ? ANONYMOUS : digest(principal.getBytes(StandardCharsets.UTF_8)) | Long.MIN_VALUE;
+    }
+
+    /** Hashes the entries of a context that identify the caller. They contain no line breaks, and their keys no "=". */
+    public static long hashContext(RequestContext context) {
+        RequestContext identifying = context.withoutIncidental();
+        if (identifying.isEmpty()) {
+            return EMPTY_CONTEXT;
+        }
+        StringBuilder text = new StringBuilder();
+        identifying
+                .asMap()
+                .forEach((key, entry) ->
+                        text.append(key).append('=').append(entry).append('\n'));
+        return digest(text.toString().getBytes(StandardCharsets.UTF_8)) | Long.MIN_VALUE;
+    }
+
+    private static long digest(byte[] content) {
+        try {
+            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(content))
+                    .getLong();
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new AssertionError("Every Java platform has SHA-256", impossible);
+        }
+    }
+
+    /** Returns the result of {@link #hashPrincipal}, or {@link #UNKNOWN}. */
+    public long principal() {
+        return principal;
+    }
+
+    public RequestFingerprint withPrincipal(long hash) {
+        return new RequestFingerprint(body, value, hash, context);
+    }
+
+    public boolean hasBody() {
+        return body.version() != NO_BODY_VERSION;
+    }
+
+    /** Returns the hash of the context if the encodings of this class lack it, and otherwise {@link #UNKNOWN}. */
+    public long separateContext() {
+        return hasBody() ? context : UNKNOWN;
+    }
+
+    public RequestFingerprint withSeparateContext(long hash) {
+        return hasBody() ? new RequestFingerprint(body, value, principal, hash) : this;
+    }
+
+    /**
+     * Returns whether the two requests are known to have different callers. The application's own code has no principal,
+     * and can repeat any request with the same context. A web request can repeat one from another interface, where only
+     * one of the two has a principal, if their context identifies the caller.
+     */
+    boolean hasOtherCallerThan(RequestFingerprint first) {
+        if (context == UNKNOWN || first.context == UNKNOWN) {
+            return hasOtherPrincipalThan(first);
+        } else if (context != first.context) {
+            return true;
+        } else if (hasPrincipal() == first.hasPrincipal()) {
+            return hasPrincipal() && principal != first.principal;
+        } else if (principal == UNKNOWN) {
+            return false;
+        }
+        boolean isAnonymousCall = (hasPrincipal() ? first : this).hasBody();
+        return isAnonymousCall || context == EMPTY_CONTEXT;
+    }
+
+    /** Returns whether the first request belongs to a principal, and this one is known not to. */
+    boolean hasOtherPrincipalThan(RequestFingerprint first) {
+        return first.hasPrincipal() && principal != UNKNOWN && principal != first.principal;
+    }
+
+    private boolean hasPrincipal() {
+        return principal < 0;
+    }
+
+    /**
+     * Returns whether the contents of the two requests are known to differ. In doubt they count as equal, because the
+     * caller of a refused retry never gets its reply.
      */
     public boolean conflictsWith(RequestFingerprint other) {
-        boolean isComparable = body.version() == other.body.version() || value.version() == other.value.version();
-        return isComparable && !body.equals(other.body) && !value.equals(other.value);
+        boolean areBodiesComparable = hasBody() && body.version() == other.body.version();
+        return (areBodiesComparable || value.version() == other.value.version())
+                && !(areBodiesComparable && body.equals(other.body))
+                && !value.equals(other.value);
+    }
+
+    /** Returns whether this is the fingerprint of a request as it was before a release gave it more components. */
+    public boolean isOfEarlierForm(TypeProtocol protocol, Object request) {
+        return protocol.anyEarlierFormMatches(request, form -> Hash.of(form).equals(value));
+    }
+
+    /** Returns {@link #toStoredBytes} in Base64. */
+    public String toStoredText() {
+        String text = storedText;
+        if (text == null) {
+            text = Base64.getEncoder().encodeToString(toStoredBytes());
+            storedText = text;
+        }
+        return text;
     }
 
     /** Adds the principal, if there is one. The leading zero cannot be mistaken for the start of a rejection's code. */
@@ -84,12 +191,12 @@ public record RequestFingerprint(Hash body, Hash value, long caller) {
                 ? ByteBuffer.allocate(BYTES_WITH_PRINCIPAL)
                         .put((byte) 0)
                         .put(toBytes())
-                        .putLong(caller)
+                        .putLong(principal)
                         .array()
                 : toBytes();
     }
 
-    /** Returns the hashes of the content, in the form that every release reads. */
+    /** Returns the two hashes, in the form that every release reads. */
     public byte[] toBytes() {
         return ByteBuffer.allocate(BYTES)
                 .putInt(body.version())
@@ -106,9 +213,27 @@ public record RequestFingerprint(Hash body, Hash value, long caller) {
             return null;
         }
         ByteBuffer in = ByteBuffer.wrap(bytes).position(hasPrincipal ? 1 : 0);
-        return new RequestFingerprint(
-                new Hash(in.getInt(), in.getLong()),
-                new Hash(in.getInt(), in.getLong()),
-                hasPrincipal ? in.getLong() : UNKNOWN_CALLER);
+        RequestFingerprint content =
+                new RequestFingerprint(new Hash(in.getInt(), in.getLong()), new Hash(in.getInt(), in.getLong()));
+        return hasPrincipal ? content.withPrincipal(in.getLong()) : content;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof RequestFingerprint that
+                && body.equals(that.body)
+                && value.equals(that.value)
+                && principal == that.principal
+                && context == that.context;
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(body, value, principal, context);
+    }
+
+    @Override
+    public String toString() {
+        return "RequestFingerprint[" + body + ", " + value + ", principal=" + principal + ", context=" + context + "]";
     }
 }

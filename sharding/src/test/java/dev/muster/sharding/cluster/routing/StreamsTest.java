@@ -175,7 +175,11 @@ class StreamsTest {
     void a_fingerprint_reaches_the_owner_and_its_refusal_reaches_the_caller() {
         RequestFingerprint.Hash hash = new RequestFingerprint.Hash(1, 2);
         IdempotencyKey key = new IdempotencyKey(
-                "order-1", 17, new RequestFingerprint(hash, hash, RequestFingerprint.callerOf("ann")));
+                "order-1",
+                17,
+                new RequestFingerprint(hash, hash)
+                        .withPrincipal(RequestFingerprint.hashPrincipal("ann"))
+                        .withSeparateContext(-7));
         right.takes(Taking.each((by, delivery) ->
                 delivery.replyTo().replyEncoded(FailureCodec.keyReused(String.valueOf(delivery.key())))));
         PendingAsk<Long> ask = left.ask("c1", LONG);

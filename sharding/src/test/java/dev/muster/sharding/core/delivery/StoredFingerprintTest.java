@@ -11,9 +11,12 @@ import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.WireFields;
+import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A fingerprint is stored without a change to the format of stored replies. */
 class StoredFingerprintTest {
@@ -38,7 +41,8 @@ class StoredFingerprintTest {
                 List.of(
                         new StoredReply(KEY, "Add", 18, answer),
                         new StoredReply(
-                                KEY.withFingerprint(KEY.fingerprint().withCaller(RequestFingerprint.callerOf("ann"))),
+                                KEY.withFingerprint(
+                                        KEY.fingerprint().withPrincipal(RequestFingerprint.hashPrincipal("ann"))),
                                 "Add",
                                 18,
                                 answer),
@@ -59,6 +63,45 @@ class StoredFingerprintTest {
         assertThat(in.readZigzag()).isEqualTo(18);
         assertThat(resultOf(WireFields.readReply(in))).isEqualTo(resultOf(answer));
         assertThat(in.remaining()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 90, 91, 200})
+    void the_contexts_of_calls_are_read_back_and_leave_the_replies_as_439c92586_stores_them(int count) {
+        List<StoredReply> withContexts = new ArrayList<>();
+        List<StoredReply> without = new ArrayList<>();
+        RequestFingerprint ann = KEY.fingerprint().withPrincipal(RequestFingerprint.hashPrincipal("ann"));
+        for (int index = 0; index < count; index++) {
+            EncodedReply answer = answers().get(index % answers().size());
+            long context = index % 3 == 1 ? RequestFingerprint.UNKNOWN : -1 - index;
+            withContexts.add(new StoredReply(KEY.withFingerprint(ann.withSeparateContext(context)), "Add", 18, answer));
+            without.add(new StoredReply(KEY.withFingerprint(ann), "Add", 18, answer));
+        }
+        DeliveryRecord stored = new DeliveryRecord(0, withContexts, List.of(new DeliveryEntry.ReminderRemoved("own")));
+
+        FrameWriter out = new FrameWriter(1);
+        DeliveryRecordCodec.writeWithEntries(stored, out);
+
+        assertThat(DeliveryRecordCodec.readWithEntries(new FrameReader(out.toBytes(), 1)))
+                .isEqualTo(stored);
+        assertThat(DeliveryRecordCodec.readRepliesOnly(new FrameReader(out.toBytes(), 1))
+                        .replies())
+                .isEqualTo(without);
+    }
+
+    @Test
+    void a_reply_of_439c92586_answers_any_context_but_no_other_principal() {
+        IdempotencyKey ann =
+                KEY.withFingerprint(KEY.fingerprint().withPrincipal(RequestFingerprint.hashPrincipal("ann")));
+        RequestFingerprint retry = ann.fingerprint().withSeparateContext(-7);
+
+        assertThat(KEY.withFingerprint(retry).hasOtherCallerThan(ann)).isFalse();
+        assertThat(KEY.withFingerprint(retry).hasOtherCallerThan(KEY)).isFalse();
+        assertThat(KEY.withFingerprint(retry).hasOtherCallerThan(new IdempotencyKey("k", 17)))
+                .isFalse();
+        assertThat(KEY.withFingerprint(retry.withPrincipal(RequestFingerprint.hashPrincipal("bob")))
+                        .hasOtherCallerThan(ann))
+                .isTrue();
     }
 
     private static Object resultOf(EncodedReply answer) {

@@ -36,7 +36,7 @@ class FailureCodecTest {
     static List<Arguments> frozenReplies() {
         return List.of(
                 arguments(plain(ReplyStatus.REJECTED), frame(1, "x"), REJECTED, NOT_APPLIED, null),
-                arguments(FailureCodec.keyReused("x"), frame(1, "x", (byte) 1), KEY_REUSED, NOT_APPLIED, null),
+                arguments(FailureCodec.keyReused("x"), frame(1, "x", (byte) 1), KEY_REUSED, UNKNOWN, null),
                 arguments(
                         FailureCodec.keyFromTheFuture("x"),
                         frame(1, "x", (byte) 2),

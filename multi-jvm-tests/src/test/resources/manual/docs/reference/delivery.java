@@ -1,0 +1,3 @@
+class Context {
+    EntityRef<Account> account;
+}

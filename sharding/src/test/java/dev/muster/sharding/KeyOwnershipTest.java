@@ -1,0 +1,231 @@
+package dev.muster.sharding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** An idempotency key belongs to one request and one caller. */
+class KeyOwnershipTest {
+    private static final RequestContext ANN = RequestContext.of("user", "ann");
+    private static final RequestContext BOB = RequestContext.of("user", "bob");
+
+    private final ClusterKit app = ClusterKit.of(
+            ClusterKit.application()
+                    .entity(Campaign.class, Campaign::new)
+                    .entity(Purse.class, Purse::new)
+                    .entity(Checkout.class, Checkout::new),
+            1);
+
+    static final class Campaign extends DurableEntity<Campaign, Long> {
+        record Line(String item) {}
+
+        record Buy(long cents, List<Line> lines) implements Request<Campaign, Long> {}
+
+        record Label(Set<String> tags, Map<String, Long> prices) implements Request<Campaign, Long> {}
+
+        record Wait(long round) implements Request<Campaign, Long> {}
+
+        record Draw() implements Request<Campaign, Void> {}
+
+        private final Waiting<Long> waiting = new Waiting<>();
+
+        Campaign() {
+            super(0L);
+            on(Buy.class, buy -> save(state() + 1).thenReply(number -> number));
+            on(Label.class, label -> save(state() + 1).thenReply(number -> number));
+            on(Wait.class, wait -> replyLater(waiting));
+            on(Draw.class, draw -> {
+                waiting.replyAll(7L);
+                return done();
+            });
+        }
+    }
+
+    /** The next release of {@link Campaign}, whose new components are empty or get a default. */
+    @Wire("Campaign")
+    static final class NextCampaign extends DurableEntity<NextCampaign, Long> {
+        record Line(String item, String size) {
+            Line {
+                size = size == null ? "M" : size;
+            }
+        }
+
+        record Buy(long cents, Optional<String> note, String currency, List<Line> lines)
+                implements Request<NextCampaign, Long> {
+            Buy {
+                currency = currency == null ? "EUR" : currency;
+            }
+        }
+
+        NextCampaign() {
+            super(0L);
+            on(Buy.class, buy -> save(state() + 1).thenReply(number -> number));
+        }
+    }
+
+    static final class Checkout extends Workflow<Checkout, String> {
+        Checkout() {
+            step(
+                    "pay",
+                    plan -> call(key -> CompletableFuture.failedFuture(
+                            EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.UNKNOWN, "reused"))));
+        }
+    }
+
+    static final class Forwarder extends Entity<Forwarder> {
+        record Forward() implements Request<Forwarder, Boolean> {}
+
+        Forwarder() {
+            on(Forward.class, forward -> {
+                assertThatIllegalStateException()
+                        .isThrownBy(() -> entity(Gadget.class, "g").once("k"))
+                        .withMessageContaining("Gadget stores nothing");
+                return reply(true);
+            });
+        }
+    }
+
+    @AfterEach
+    void close() {
+        app.close();
+    }
+
+    private OnceRef<Campaign> onceAs(RequestContext caller) {
+        return app.entity(Campaign.class, "spring").withContext(caller).once("k");
+    }
+
+    private static Campaign.Buy buy(long cents) {
+        return new Campaign.Buy(cents, List.of(new Campaign.Line("hat"), new Campaign.Line("cap")));
+    }
+
+    private static void assertRefused(ThrowingCallable call) {
+        assertThatExceptionOfType(RequestRejected.class)
+                .isThrownBy(call)
+                .withMessageEndingWith("key [k] for another request or caller. That request may have taken effect")
+                .returns(FailureReason.KEY_REUSED, RequestRejected::reason)
+                .returns(RequestOutcome.UNKNOWN, RequestRejected::outcome);
+    }
+
+    @Test
+    void other_contents_and_other_callers_are_refused_after_a_restart() {
+        onceAs(ANN).await(buy(500));
+        app.restart();
+
+        assertRefused(() -> onceAs(ANN).await(buy(900)));
+        assertRefused(() -> onceAs(BOB).await(buy(500)));
+        assertRefused(() -> onceAs(RequestContext.empty()).await(buy(500)));
+        assertRefused(() -> onceAs(ANN.with("correlation", "2")).await(buy(500)));
+        assertThat(onceAs(ANN).await(buy(500))).isEqualTo(1);
+    }
+
+    @Test
+    void a_stored_rejection_belongs_to_its_caller() {
+        EntityRef<Purse> purse = app.entity(Purse.class, "p");
+        assertThatExceptionOfType(RequestRejected.class)
+                .isThrownBy(() -> purse.withContext(ANN).once("k").await(new Purse.Withdraw(5)))
+                .withMessage("only 0 left");
+        app.restart();
+
+        assertRefused(() -> purse.withContext(BOB).once("k").await(new Purse.Withdraw(5)));
+    }
+
+    @Test
+    void a_retry_may_differ_in_its_incidental_entries() {
+        onceAs(ANN.withIncidental("correlation", "1").withIncidental("span", "a"))
+                .await(buy(500));
+
+        assertThat(onceAs(ANN.withIncidental("correlation", "2")).await(buy(500)))
+                .isEqualTo(1);
+        assertThat(onceAs(ANN).await(buy(500))).isEqualTo(1);
+        assertRefused(() -> onceAs(BOB.withIncidental("correlation", "1")).await(buy(500)));
+    }
+
+    @Test
+    void an_entry_stays_incidental_in_a_part_of_its_context() {
+        RequestContext context = ANN.with("role", "admin").withIncidental("correlation", "1");
+
+        assertThat(context.only(List.of("user", "correlation")).withoutIncidental())
+                .isEqualTo(ANN);
+        assertThat(context.only(List.of("user"))).isEqualTo(ANN);
+    }
+
+    @Test
+    void the_order_of_sets_and_maps_does_not_matter() {
+        Map<String, Long> ascending = new LinkedHashMap<>();
+        Map<String, Long> descending = new LinkedHashMap<>();
+        List.of("a", "b").forEach(name -> ascending.put(name, 1L));
+        List.of("b", "a").forEach(name -> descending.put(name, 1L));
+        onceAs(ANN).await(new Campaign.Label(new LinkedHashSet<>(ascending.keySet()), ascending));
+
+        assertThat(onceAs(ANN).await(new Campaign.Label(new LinkedHashSet<>(descending.keySet()), descending)))
+                .isEqualTo(1);
+    }
+
+    @Test
+    void only_a_retry_joins_a_request_that_waits_for_its_reply() {
+        CompletionStage<Long> first = onceAs(ANN).ask(new Campaign.Wait(1));
+        app.advance(Duration.ofMillis(500));
+
+        assertRefused(() -> onceAs(BOB).await(new Campaign.Wait(1)));
+        assertRefused(() -> onceAs(ANN).await(new Campaign.Wait(2)));
+        CompletionStage<Long> retry = onceAs(ANN).ask(new Campaign.Wait(1));
+        app.entity(Campaign.class, "spring").await(new Campaign.Draw());
+
+        assertThat(List.of(app.await(first), app.await(retry))).containsExactly(7L, 7L);
+    }
+
+    @Test
+    void a_retry_matches_across_a_release_that_adds_components() {
+        onceAs(ANN).await(buy(500));
+        app.switchTo(ClusterKit.application().entity(NextCampaign.class, NextCampaign::new));
+        OnceRef<NextCampaign> once =
+                app.entity(NextCampaign.class, "spring").withContext(ANN).once("k");
+        List<NextCampaign.Line> lines = List.of(new NextCampaign.Line("hat", "M"), new NextCampaign.Line("cap", "M"));
+
+        assertThat(once.await(new NextCampaign.Buy(500, Optional.empty(), "EUR", lines)))
+                .isEqualTo(1);
+        assertRefused(() -> once.await(new NextCampaign.Buy(900, Optional.empty(), "EUR", lines)));
+        assertRefused(() -> once.await(new NextCampaign.Buy(500, Optional.empty(), "USD", lines)));
+    }
+
+    @Test
+    void a_workflow_does_not_take_a_reused_key_for_a_call_without_effect() {
+        EntityRef<Checkout> checkout = app.entity(Checkout.class, "1");
+
+        checkout.await(Checkout.start("plan"));
+        app.advance(Duration.ofSeconds(1));
+
+        assertThat(checkout.await(Checkout.status()).phase()).isEqualTo(WorkflowStatus.Phase.RUNNING);
+    }
+
+    @Test
+    void the_kit_compares_contents_and_callers() {
+        EntityKit<Campaign> kit = EntityKit.of(Campaign::new, "spring");
+        ANN.call(() -> kit.askOnce("k", buy(500)));
+
+        assertRefused(() -> BOB.call(() -> kit.askOnce("k", buy(500))).reply());
+        assertRefused(() -> ANN.call(() -> kit.askOnce("k", buy(900))).reply());
+        assertThat(ANN.call(() -> kit.askOnce("k", buy(500))).reply()).isEqualTo(1);
+    }
+
+    @Test
+    void the_kit_refuses_a_key_for_a_stubbed_entity_that_stores_nothing() {
+        assertThat(EntityKit.of(Forwarder::new, "f")
+                        .ask(new Forwarder.Forward())
+                        .reply())
+                .isTrue();
+    }
+}
