@@ -44,15 +44,15 @@ class RetryAgeTest {
             HttpClient client = HttpClient.newHttpClient();
             EntityRef<Tally> tally = node.entity(Tally.class, "t");
             tally.await(new Tally.Add(0));
-            long startMillis = System.currentTimeMillis();
+            long startMillis = System.currentTimeMillis() - 210;
             for (int number = 0; number < 210; number++) {
-                tally.once("key-" + number).await(new Tally.Add(1));
+                tally.once("muster-once:" + (startMillis + number) + ":x").await(new Tally.Add(1));
             }
 
             HttpResponse<String> retry = client.send(
                     HttpRequest.newBuilder(node.apiAddress().resolve("/entities/Tally/t/Add"))
                             .header("Content-Type", "application/json")
-                            .header("Idempotency-Key", "key-0")
+                            .header("Idempotency-Key", "muster-once:" + startMillis + ":x")
                             .header(
                                     "Idempotency-Age-Ms",
                                     Long.toString(System.currentTimeMillis() - startMillis + 3000))

@@ -154,11 +154,12 @@ class WebSocketTest {
     void a_retry_whose_key_has_been_discarded_does_not_run_again() throws IOException {
         try (RawSocket pages = new RawSocket(web);
                 RawSocket calls = new RawSocket(api, "Cookie: ann")) {
+            long startMillis = System.currentTimeMillis() - 210;
             for (int id = 1; id <= 210; id++) {
-                pages.call(id + " POST /add/busy\nIdempotency-Key: " + id + "\n\n");
+                pages.call(id + " POST /add/busy\nIdempotency-Key: muster-once:" + (startMillis + id) + ":x\n\n");
                 calls.sendFrame(0x8A, ""); // A pong keeps the socket open.
             }
-            String retry = "\nIdempotency-Key: 1\nIdempotency-Age-Ms: 600000\n\n";
+            String retry = "\nIdempotency-Key: muster-once:" + (startMillis + 1) + ":x\nIdempotency-Age-Ms: 600000\n\n";
 
             assertThat(pages.call("211 POST /add/busy" + retry)).doesNotStartWith("200");
             assertThat(calls.call("1 POST /entities/Tally/busy/Add" + retry)).contains("key-expired");

@@ -157,7 +157,7 @@ public final class CanonicalEncoding {
                 continue; // An internal field that the bean reproduces is not part of its identity.
             }
             if (!ReadabilityChecker.isEmptyValue(encodedComponent)
-                    || !isDecoderDefault(record, index, value, encodedComponent)) {
+                    || !isDecoderDefault(record, index, value, encodedComponent.isNull())) {
                 retained.put(name, normalize(value, encodedComponent));
             }
         }
@@ -172,12 +172,12 @@ public final class CanonicalEncoding {
     }
 
     /** Returns whether the decoder would fill in {@code value} if the component at {@code index} were missing. */
-    private static boolean isDecoderDefault(Object record, int index, @Nullable Object value, JsonNode encoded) {
+    static boolean isDecoderDefault(Object record, int index, @Nullable Object value, boolean isNull) {
         Class<?> type = record.getClass();
         Component component = Component.listOf(type).get(index);
         if (type.isRecord() || !RecordLikeClass.of(type).hasDefault(index)) {
             return component.presence() != Presence.REQUIRED
-                    && (encoded.isNull() || Objects.equals(value, KotlinClass.defaultValueOf(component.type())));
+                    && (isNull || Objects.equals(value, KotlinClass.defaultValueOf(component.type())));
         }
         return RecordLikeClass.of(type).isDefault(record, index);
     }

@@ -249,7 +249,7 @@ public final class TypeProtocol {
     /** Encodes a request so that equal requests have equal bytes. See {@link CanonicalEncoding}. */
     public EncodedValue encodeRequestCanonically(Object request) {
         RequestTypes.RequestType type = requests.getByClass(request.getClass());
-        return new EncodedValue(type.name(), CanonicalEncoding.encode(type.request(), request));
+        return new EncodedValue(type.name(), PlainCanonicalEncoder.encode(type.request(), request));
     }
 
     /** Tests the canonical encodings that decode to a request, which may still be encoded. See {@link EarlierForms}. */

@@ -54,7 +54,7 @@ class CostBudgetTest {
             "event, 400, 7600",
             "state-20, 400, 6300",
             "state-1000, 64, 147000",
-            "keyed, 400, 11600",
+            "keyed, 400, 15400", // The request is encoded and hashed for its fingerprint.
             "reminder, 200, 23500",
             "workflow, 100, 115000"
         })
