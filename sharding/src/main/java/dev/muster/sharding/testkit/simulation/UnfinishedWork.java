@@ -129,7 +129,9 @@ public final class UnfinishedWork {
     }
 
     private void inspectMemory(SimulatedNode node) {
-        node.startedShards().forEach(shard -> shard.describeDetachedPipes().ifPresent(descriptions::add));
+        for (SimulatedShard shard : node.startedShards()) {
+            descriptions.addAll(shard.describeDetachedPipes().stream().toList());
+        }
         descriptions.addAll(node.describePendingAsks());
         for (SimulatedShard shard : node.startedShards()) {
             if (shard.isHandingOff()) {
