@@ -116,6 +116,78 @@ class BackPressureTest {
     }
 
     @Test
+    void a_blocked_tell_waits_without_a_timeout_while_reads_pass_it_and_writes_time_out() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        fill("patient", failingUntil(isOpen));
+        EntityRef<Programmable> entity = cluster.entity("patient");
+        entity.tell(sendingNote("first"));
+        entity.tell(new Note("second"));
+
+        CompletionStage<Void> write = entity.ask(new Note("timed out"), Duration.ofSeconds(5));
+        cluster.kit().advance(Duration.ofMinutes(2));
+        List<String> whileBlocked = cluster.kit().await(entity.ask(new Notes(), Duration.ofSeconds(5)));
+        CompletionStage<List<String>> nextRead = entity.ask(new Notes(), Duration.ofSeconds(5));
+        cluster.kit().advance(Duration.ofMillis(50));
+
+        assertThat(whileBlocked).isEmpty();
+        assertThat(nextRead).isCompletedWithValue(List.of());
+        assertThatExceptionOfType(NotOwner.class).isThrownBy(() -> EntityException.joinAndUnwrap(write));
+        isOpen.set(true);
+        cluster.kit().advance(Duration.ofMinutes(2));
+        cluster.awaitNotes("patient", "first", "second");
+    }
+
+    @Test
+    void an_erasure_is_refused_if_a_later_message_has_written() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        cluster.run(
+                "closing",
+                self -> self.send("slow", List.of(failingUntil(isOpen))).thenDone());
+        CompletionStage<Void> erasure =
+                cluster.entity("closing").ask(run(self -> self.forget().thenDone()), PATIENCE);
+        cluster.kit().advance(Duration.ofMillis(100));
+
+        cluster.run(
+                "payer",
+                self -> self.send("closing", List.of(new Note("deposit"))).thenDone());
+        cluster.kit().advance(Duration.ofMillis(500));
+        isOpen.set(true);
+
+        cluster.advanceUntil(erasure.toCompletableFuture()::isDone);
+        assertThatExceptionOfType(NotOwner.class)
+                .isThrownBy(() -> EntityException.joinAndUnwrap(erasure))
+                .withMessageContaining("was not erased");
+        cluster.awaitNotes("closing", "deposit");
+    }
+
+    @Test
+    void an_erasure_behind_a_blocked_tell_is_refused_if_a_later_message_has_written() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        fill("queued", failingUntil(isOpen));
+        cluster.entity("queued").tell(sendingNote("first"));
+        CompletionStage<Void> erasure =
+                cluster.entity("queued").ask(run(self -> self.forget().thenDone()), PATIENCE);
+        cluster.kit().advance(Duration.ofMillis(100));
+
+        cluster.run(
+                "payer",
+                self -> self.send("queued", List.of(new Note("deposit"))).thenDone());
+        cluster.kit().advance(Duration.ofMillis(500));
+        isOpen.set(true);
+
+        cluster.advanceUntil(erasure.toCompletableFuture()::isDone);
+        assertThatExceptionOfType(NotOwner.class)
+                .isThrownBy(() -> EntityException.joinAndUnwrap(erasure))
+                .withMessageContaining("was not erased");
+        cluster.awaitNotes("queued", "deposit", "first");
+    }
+
+    private static Run sendingNote(String note) {
+        return run(self ->
+                self.note(note).thenSend(self.other("witness"), new Note("")).thenDone());
+    }
+
+    @Test
     void the_backlog_survives_a_restart_of_the_entity() {
         AtomicBoolean isOpen = new AtomicBoolean();
         fill("restarted", failingUntil(isOpen));

@@ -12,6 +12,7 @@ import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.core.entity.OutboxSender;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.core.storage.RebuildLimiter;
 import dev.muster.sharding.foundation.codec.Cbor;
@@ -139,7 +140,7 @@ final class ReleaseHost<E extends Entity<E>> {
                 Set.of());
         this.owner = ((ExtendedActorSystem) kit.system().classicSystem())
                 .systemActorOf(Props.create(Owner.class, Owner::new), "release-" + UUID.randomUUID());
-        this.host = new ShardHost(entities, 1, owner);
+        this.host = new ShardHost(entities, HandOffDeadlines.DEFAULT, 1, owner);
     }
 
     ShardHost shardHost() {
@@ -173,7 +174,7 @@ final class ReleaseHost<E extends Entity<E>> {
         left.passivateAll(() -> {});
         left.handBackQueues(request -> false);
         Awaitility.await().until(() -> left.activations().isEmpty());
-        host = new ShardHost(entities, 1, owner);
+        host = new ShardHost(entities, HandOffDeadlines.DEFAULT, 1, owner);
     }
 
     private record Asker<R>(CompletableFuture<R> answer) implements ReplyTo {

@@ -43,6 +43,8 @@ public record OverloadCounts(
                 new TreeMap<>(Map.of(
                         "lease",
                         stats.tellsAwaitingLease.sum(),
+                        "outbox",
+                        stats.tellsAwaitingOutbox.sum(),
                         "rollout",
                         stats.tellsAwaitingRollout.sum(),
                         "store",

@@ -585,7 +585,12 @@ final class Model {
             boolean wasSent = cause == null || cause.isCommitted || !cause.changesState();
             boolean wasErased = (cause == null ? 0 : cause.generation) < entity(input.target).generation;
             boolean mustArrive = switch (input.channel) {
-                case ASK, TELL -> wasSent && !input.isShed && !mayHaveExpired(input) && !mayBeDroppedAsLate(input);
+                case ASK, TELL ->
+                    wasSent
+                            && !input.isShed
+                            && !mayHaveExpired(input)
+                            && !mayBeDroppedAsLate(input)
+                            && !mayBeRefusedErasure(input);
                 case PIPE -> wasSent && !wasErased;
                 case TIMER -> wasSent && !wasErased && !mayEvict;
                 default -> false;
@@ -597,6 +602,21 @@ final class Model {
                     "Nothing may be lost when nothing fails",
                     input);
         }
+    }
+
+    /** A request does not erase its entity if a message has written while it waited. */
+    private boolean mayBeRefusedErasure(Input input) {
+        if (input.attempts.isEmpty()) {
+            return false;
+        }
+        Attempt last = input.attempts.get(input.attempts.size() - 1);
+        int sentAt = input.cause == null ? 0 : attempts.indexOf(input.cause);
+        return last.outcome == Outcome.ERASE
+                && attempts.subList(sentAt, attempts.indexOf(last)).stream()
+                        .anyMatch(other -> other.isCommitted
+                                && other.input.target.equals(input.target)
+                                && EnumSet.of(Channel.MESSAGE, Channel.STEP, Channel.CONSUMER)
+                                        .contains(other.input.channel));
     }
 
     /** A type counts as overloaded once eight asks have expired in its queues, and then drops the expired ones. */

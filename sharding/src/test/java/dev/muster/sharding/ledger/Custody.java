@@ -57,7 +57,9 @@ final class Custody {
         if (item instanceof StreamItem.HandedBack returned && returned.isTell()) {
             return tellIn(returned.delivery());
         }
-        return item instanceof RequestDelivery delivery ? idIn((EncodedValue) delivery.request()) : null;
+        return item instanceof RequestDelivery delivery && delivery.key() == null
+                ? idIn((EncodedValue) delivery.request())
+                : null;
     }
 
     static int idIn(EncodedValue value) {

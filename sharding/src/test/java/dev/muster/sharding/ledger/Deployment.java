@@ -45,9 +45,9 @@ final class Deployment {
     private boolean isStoreDisturbed;
     private boolean isDone;
 
-    private Deployment(long seed, Ledger ledger) {
+    private Deployment(long seed, Workload.Profile profile, Ledger ledger) {
         this.ledger = ledger;
-        this.workload = new Workload(ledger);
+        this.workload = new Workload(ledger, profile);
         this.random = new SplittableRandom(seed).split();
         EntitySettings sessions = random.nextInt(4) == 0
                 ? EntitySettings.defaults().withPassivateAfter(Duration.ofSeconds(1))
@@ -60,9 +60,10 @@ final class Deployment {
     }
 
     /** Runs a seed, adds its rare paths to the counts, and returns its violations. */
-    static List<String> run(long seed, Map<RarePath, Long> counts, @Nullable Consumer<String> log) {
+    static List<String> run(
+            long seed, Workload.Profile profile, Map<RarePath, Long> counts, @Nullable Consumer<String> log) {
         Ledger ledger = new Ledger(counts, log);
-        Deployment deployment = new Deployment(seed, ledger);
+        Deployment deployment = new Deployment(seed, profile, ledger);
         try (RoutedCluster cluster = deployment.cluster) {
             long handedBackBefore = cluster.counters().handedBackRequests.sum();
             deployment.runAndCheck();
@@ -88,6 +89,7 @@ final class Deployment {
             ledger.violations().add("An operation never ended: " + staying());
         }
         workload.stop();
+        staying().forEach(node -> node.startShards(LedgerRelease.ACCOUNT));
         Oracle oracle = new Oracle(ledger);
         long endNanos = ledger.now() + MAX_SETTLING_TIME.toNanos();
         do {

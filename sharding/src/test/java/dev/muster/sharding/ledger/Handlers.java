@@ -9,22 +9,27 @@ import dev.muster.sharding.ledger.LedgerEntry.Work;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** What one instance of an account or a session does with its requests. */
 final class Handlers {
+    /** Together, these exceed the size of an outbox. */
+    private static final List<String> PADDING = Collections.nCopies(42, "x".repeat(200 << 10));
+
     private final Workload workload;
     private final SimulatedNode process;
     private final Workload.References references;
-    private final Consumer<CompletionStage<Integer>> pipe;
+    private final BiConsumer<CompletionStage<?>, Integer> pipe;
     private final Function<Waiting<Void>, Effect<Void>> replyLater;
     private final Waiting<Void> deferred = new Waiting<>();
     private final Map<LedgerEntry, Waiting<Void>> pipeCallers = new HashMap<>();
@@ -34,11 +39,14 @@ final class Handlers {
     private EntityName name;
     private boolean hasDataToSend;
 
+    /** An outbox message, and the texts of further ones that only take room. */
+    record Outgoing(LedgerEntry message, List<String> padding) {}
+
     Handlers(
             Workload workload,
             SimulatedNode process,
             Workload.References references,
-            Consumer<CompletionStage<Integer>> pipe,
+            BiConsumer<CompletionStage<?>, Integer> pipe,
             Function<Waiting<Void>, Effect<Void>> replyLater) {
         this.workload = workload;
         this.process = process;
@@ -65,10 +73,11 @@ final class Handlers {
         });
     }
 
-    Effect<Void> handle(int id, Supplier<Effect<Void>> effect) {
+    Effect<Void> handle(int id, Function<@Nullable Outgoing, Effect<Void>> effect) {
         LedgerEntry entry = ledger.onHandled(id, node);
         // A request from onPassivate sometimes causes another, so a stop needs several rounds.
         hasDataToSend |= entry.origin.entity() == null || random.nextInt(3) == 0;
+        Outgoing outgoing = null;
         switch (entry.work) {
             case PLAIN -> pipeCallers.getOrDefault(entry, deferred).replyAll(null);
             case NEW_FEATURE -> {}
@@ -77,6 +86,8 @@ final class Handlers {
             case AWAIT ->
                 workload.tryBlocking(() -> send(entry, workload.drawEntityAfter(name), Mode.AWAIT, Work.PLAIN));
             case LOOP -> send(entry, workload.drawAccount(), Mode.TELL, workload.isLooping() ? Work.LOOP : Work.PLAIN);
+            case SEND, FILL -> outgoing = drawOutgoing(entry);
+            case FAIL -> failAtFirst(entry);
             case PIPE -> {
                 return startOutsideWork(entry);
             }
@@ -89,7 +100,24 @@ final class Handlers {
         if (name.type().equals(LedgerRelease.SESSION) && node.hasLease()) {
             entry.effects++;
         }
-        return effect.get();
+        return effect.apply(outgoing);
+    }
+
+    private Outgoing drawOutgoing(LedgerEntry entry) {
+        boolean fills = entry.work == Work.FILL;
+        ledger.countIf(
+                entry.mode == Mode.TELL && entry.runs == 2 && !entry.hasUnclearWrite, RarePath.TELL_WAITED_FOR_OUTBOX);
+        Work work = fills || random.nextInt(8) == 0 ? Work.FAIL : Work.PLAIN;
+        LedgerEntry message =
+                ledger.add(new Origin(node, name, entry), workload.drawAccount(), Mode.OUTBOX_MESSAGE, work);
+        return new Outgoing(message, fills ? PADDING : List.of());
+    }
+
+    private void failAtFirst(LedgerEntry message) {
+        if (ledger.now() - message.sentNanos < TimeUnit.SECONDS.toNanos(1 + message.id % 12)) {
+            ledger.onReceiverFailed(name);
+            throw new IllegalStateException("the receiver is failing");
+        }
     }
 
     private void tellOthers(LedgerEntry entry) {
@@ -101,12 +129,11 @@ final class Handlers {
 
     private void ask(LedgerEntry entry) {
         LedgerEntry result = ledger.add(new Origin(node, name, entry), name, Mode.LONG_PIPE_RESULT, Work.PLAIN);
-        pipe.accept(
-                send(entry, workload.drawPartnerOf(name), Mode.ASK, Work.PLAIN).thenApply(ended -> result.id));
+        pipe.accept(send(entry, workload.drawPartnerOf(name), Mode.ASK, Work.PLAIN), result.id);
     }
 
     private Effect<Void> startOutsideWork(LedgerEntry entry) {
-        entry.effects++;
+        entry.effects += ledger.repeatsTailOfFailedGroup(entry) ? 0 : 1;
         boolean isShort = random.nextInt(12) != 0;
         LedgerEntry result = ledger.add(
                 new Origin(node, name, entry),
@@ -114,10 +141,11 @@ final class Handlers {
                 isShort ? Mode.SHORT_PIPE_RESULT : Mode.LONG_PIPE_RESULT,
                 Work.PLAIN);
         CompletableFuture<Integer> outside = new CompletableFuture<>();
+        ledger.countIf(!isShort, RarePath.SLOW_PIPE);
         node.schedule(
-                Duration.ofMillis(isShort ? random.nextInt(5, 500) : random.nextInt(2000, 4500)),
+                Duration.ofMillis(isShort ? random.nextInt(5, 500) : random.nextInt(2000, workload.maxPipeMillis())),
                 () -> outside.complete(result.id));
-        pipe.accept(outside);
+        pipe.accept(outside, result.id);
         return replyLater.apply(pipeCallers.computeIfAbsent(result, first -> new Waiting<>()));
     }
 

@@ -1,6 +1,8 @@
 package dev.muster.sharding.ledger;
 
 import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RequestForgotten;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.cluster.handoff.NodeLeave;
 import dev.muster.sharding.cluster.routing.ControlMessage;
 import dev.muster.sharding.cluster.transport.StreamBatch;
@@ -85,7 +87,6 @@ final class Ledger implements RoutedCluster.Observer {
     private void onWriteFailed(LedgerEntry entry) {
         entry.hasUnclearWrite = true;
         note(() -> "the write of " + entry + " fails");
-        incidents.add(new Incident(RarePath.MISSING_AFTER_UNCLEAR_WRITE, entry.recipient, now(), now()));
     }
 
     LedgerEntry add(Origin origin, EntityName recipient, Mode mode, Work work) {
@@ -103,6 +104,7 @@ final class Ledger implements RoutedCluster.Observer {
         countIf(entry.isPipeResult() && !node.isStaying(), RarePath.PIPE_FINISHED_DURING_LEAVE);
         countIf(node.leaveView().hasReached(NodeLeave.Phase.FINISHING), RarePath.HANDLED_WHILE_FINISHING);
         entry.runs++;
+        entry.runNanos.add(now());
         entry.position = ++handlerRuns;
         entry.handledNanos = now();
         entry.handledOn = node;
@@ -164,6 +166,31 @@ final class Ledger implements RoutedCluster.Observer {
         record(RarePath.LONG_PASSIVATION, node, time);
     }
 
+    /** Returns whether an entry's previous run ended a group whose write has failed, so that it has to run again. */
+    boolean repeatsTailOfFailedGroup(LedgerEntry entry) {
+        return entry.runs > 1
+                && entries.stream()
+                        .anyMatch(member -> member != entry
+                                && member.recipient.equals(entry.recipient)
+                                && member.runNanos.contains(entry.runNanos.get(entry.runs - 2))
+                                && (member.hasUnclearWrite || member.runs > 1));
+    }
+
+    void onReceiverFailed(EntityName receiver) {
+        count(RarePath.FAILING_RECEIVER);
+        incidents.add(new Incident(RarePath.FAILING_RECEIVER, receiver, now(), now()));
+    }
+
+    /** Checks the outcome of a keyed ask that has been sent again. */
+    void onRedeliveryEnded(LedgerEntry entry, @Nullable Throwable thrown) {
+        Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        if (failure == null
+                ? entry.effects != 1
+                : failure instanceof RequestRejected || failure instanceof RequestForgotten) {
+            violations.add("A redelivery was not recognized: " + entry + " got " + failure);
+        }
+    }
+
     void onLeaseExpired(RoutedNode node) {
         record(RarePath.LEASE_EXPIRY, node, Duration.ZERO);
     }
@@ -183,7 +210,6 @@ final class Ledger implements RoutedCluster.Observer {
         count(RarePath.SHARD_STOP);
         note(() -> node + " has stopped " + typeName + shard + " in the phase "
                 + node.leaveView().phase());
-        incidents.add(new Incident(RarePath.SHARD_STOP, typeName + shard, now(), now()));
     }
 
     @Override

@@ -3,6 +3,8 @@ package dev.muster.sharding.ledger;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One request: what its handler has to do, and what has become of it. Only its id travels through the cluster. */
@@ -13,6 +15,9 @@ final class LedgerEntry {
         ASK,
         KEYED_ASK,
         AWAIT,
+        /** A keyed ask under the key of another request, which has been answered. */
+        REUSED_KEY,
+        OUTBOX_MESSAGE,
         SHORT_PIPE_RESULT,
         LONG_PIPE_RESULT
     }
@@ -30,7 +35,13 @@ final class LedgerEntry {
         /** Has no effect, and waits for the entity's next plain request. */
         DEFER,
         /** Sends another such tell. */
-        LOOP
+        LOOP,
+        /** Adds a message to an account's outbox. */
+        SEND,
+        /** Fills an account's outbox behind a message that fails. */
+        FILL,
+        /** Throws for some seconds. */
+        FAIL
     }
 
     /** Where a request is sent: by the application of a node, or by an entity, possibly in the handler of a parent. */
@@ -52,6 +63,7 @@ final class LedgerEntry {
     /** Which run of the parent's handler has sent it. The effects of all but the last are discarded. */
     final int parentRun;
 
+    final List<Long> runNanos = new ArrayList<>(1);
     int runs;
     int effects;
     /** The position of its last run among those of all handlers. */
@@ -63,6 +75,7 @@ final class LedgerEntry {
     RoutedNode handledOn;
 
     boolean isAnswered;
+    boolean isRedelivered;
 
     @Nullable
     EntityException failure;
@@ -85,7 +98,7 @@ final class LedgerEntry {
     }
 
     boolean hasCaller() {
-        return mode != Mode.TELL && !isPipeResult();
+        return mode != Mode.TELL && mode != Mode.OUTBOX_MESSAGE && !isPipeResult();
     }
 
     /** Returns whether it was sent by a handler that has had no effect. */

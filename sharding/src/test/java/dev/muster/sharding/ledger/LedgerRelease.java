@@ -2,10 +2,13 @@ package dev.muster.sharding.ledger;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -13,6 +16,7 @@ import dev.muster.sharding.testkit.simulation.RoutedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** One of the two releases of the application. Accounts store their effects, and sessions keep them in memory. */
 @SuppressWarnings("SameNameButDifferent") // The releases must have the same wire names.
@@ -48,6 +52,8 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
     public static final class Account extends EventSourcedEntity<Account, Integer, Account.Event> {
         public record Run(int id) implements Request<Account, Void> {}
 
+        public record Padding(String text) implements Request<Account, Void> {}
+
         public sealed interface Event {}
 
         public record Booked(int id) implements Event {}
@@ -56,11 +62,25 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
 
         Account(Workload workload, SimulatedNode node) {
             super(0);
-            handlers = new Handlers(workload, node, this::entity, stage -> pipe(stage, Run::new), this::replyLater);
-            on(
-                    Run.class,
-                    run -> handlers.handle(
-                            run.id(), () -> persist(new Booked(run.id())).thenDone()));
+            handlers = new Handlers(
+                    workload,
+                    node,
+                    this::entity,
+                    (stage, id) -> pipe(stage, result -> new Run(id), failure -> new Run(id)),
+                    this::replyLater);
+            on(Run.class, run -> handlers.handle(run.id(), sent -> book(run.id(), sent)));
+            on(Padding.class, padding -> done());
+        }
+
+        private Effect<Void> book(int id, Handlers.@Nullable Outgoing sent) {
+            Persisted<Integer> write = persist(new Booked(id));
+            if (sent != null) {
+                EntityRef<Account> receiver =
+                        entity(Account.class, sent.message().recipient.id());
+                write.thenSend(receiver, new Run(sent.message().id));
+                sent.padding().forEach(text -> write.thenSend(receiver, new Padding(text)));
+            }
+            return write.thenDone();
         }
 
         @Override
@@ -83,6 +103,8 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
     public static final class NewAccount extends EventSourcedEntity<NewAccount, Integer, NewAccount.Event> {
         public record Run(int id) implements Request<NewAccount, Void> {}
 
+        public record Padding(String text) implements Request<NewAccount, Void> {}
+
         public record RunNew(int id) implements Request<NewAccount, Void> {}
 
         public sealed interface Event {}
@@ -95,15 +117,29 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
 
         NewAccount(Workload workload, SimulatedNode node) {
             super(0);
-            handlers = new Handlers(workload, node, this::entity, stage -> pipe(stage, Run::new), this::replyLater);
-            on(
-                    Run.class,
-                    run -> handlers.handle(
-                            run.id(), () -> persist(new Booked(run.id())).thenDone()));
+            handlers = new Handlers(
+                    workload,
+                    node,
+                    this::entity,
+                    (stage, id) -> pipe(stage, result -> new Run(id), failure -> new Run(id)),
+                    this::replyLater);
+            on(Run.class, run -> handlers.handle(run.id(), sent -> book(run.id(), sent)));
+            on(Padding.class, padding -> done());
             on(
                     RunNew.class,
                     run -> handlers.handle(
-                            run.id(), () -> persist(new BookedNew(run.id())).thenDone()));
+                            run.id(), sent -> persist(new BookedNew(run.id())).thenDone()));
+        }
+
+        private Effect<Void> book(int id, Handlers.@Nullable Outgoing sent) {
+            Persisted<Integer> write = persist(new Booked(id));
+            if (sent != null) {
+                EntityRef<NewAccount> receiver =
+                        entity(NewAccount.class, sent.message().recipient.id());
+                write.thenSend(receiver, new Run(sent.message().id));
+                sent.padding().forEach(text -> write.thenSend(receiver, new Padding(text)));
+            }
+            return write.thenDone();
         }
 
         @Override
@@ -128,8 +164,13 @@ record LedgerRelease(Workload workload, boolean isNew, EntitySettings accounts, 
         private final Handlers handlers;
 
         Session(Workload workload, SimulatedNode node) {
-            handlers = new Handlers(workload, node, this::entity, stage -> pipe(stage, Run::new), this::replyLater);
-            on(Run.class, run -> handlers.handle(run.id(), this::done));
+            handlers = new Handlers(
+                    workload,
+                    node,
+                    this::entity,
+                    (stage, id) -> pipe(stage, result -> new Run(id), failure -> new Run(id)),
+                    this::replyLater);
+            on(Run.class, run -> handlers.handle(run.id(), sent -> done()));
         }
 
         @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.build.Seeds;
 import dev.muster.membership.log.MutedThreads;
+import dev.muster.sharding.ledger.Workload.Profile;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -27,6 +28,7 @@ class LedgerSimulationTest {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerSimulationTest.class);
     private static final int ALL_SEEDS = 10_000;
     private static final int FIRST_SEED = Integer.getInteger("ledger.first-seed", 1);
+    private static final Profile PROFILE = Profile.valueOf(System.getProperty("ledger.profile", "FULL"));
     private static final int SEEDS = Integer.getInteger("ledger.seeds", Seeds.share(ALL_SEEDS, 300));
 
     @Test
@@ -35,8 +37,9 @@ class LedgerSimulationTest {
         Map<Integer, String> failures = new TreeMap<>();
 
         for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-            List<String> violations =
-                    SEEDS == 1 ? Deployment.run(seed, counts, LOG::info) : runMuted(seed, counts, null);
+            List<String> violations = SEEDS == 1
+                    ? Deployment.run(seed, PROFILE, counts, LOG::info)
+                    : runMuted(seed, PROFILE, counts, null);
             if (!violations.isEmpty()) {
                 failures.put(seed, violations.get(0));
             }
@@ -52,23 +55,53 @@ class LedgerSimulationTest {
     @ParameterizedTest
     @ValueSource(ints = {3540, 7701, 8713})
     void a_tell_that_could_not_be_handed_back_to_a_crashed_sender_is_passed_on(int seed) {
-        assertThat(runMuted(seed, new EnumMap<>(RarePath.class), null)).isEmpty();
+        assertThat(runPinned(seed)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {5740, 5933})
     void the_pipe_of_a_failed_instance_does_not_end_the_wait_for_a_later_one(int seed) {
-        assertThat(runMuted(seed, new EnumMap<>(RarePath.class), null)).isEmpty();
+        assertThat(runPinned(seed)).isEmpty();
     }
 
     @Test
     void a_move_waits_for_a_pipe_result_that_is_queued_behind_a_blocked_handler() {
-        assertThat(runMuted(8090, new EnumMap<>(RarePath.class), null)).isEmpty();
+        assertThat(runPinned(8090)).isEmpty();
     }
 
     @Test
     void the_ask_of_a_node_that_has_closed_does_not_overtake_its_tells() {
-        assertThat(runMuted(5034, new EnumMap<>(RarePath.class), null)).isEmpty();
+        assertThat(runPinned(5034)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {77, 320, 9617})
+    void requests_stay_in_order_when_their_sender_and_then_their_recipient_move(int seed) {
+        assertThat(runPinned(seed)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {67, 113})
+    void a_leaver_serves_the_staying_node_whose_requests_it_waits_for(int seed) {
+        assertThat(runPinned(seed)).isEmpty();
+    }
+
+    @Test
+    void the_wait_for_a_later_owner_of_the_sender_does_not_delay_its_earlier_requests() {
+        assertThat(runPinned(906)).isEmpty();
+    }
+
+    @Test
+    void an_ask_between_stopping_entities_does_not_overtake_a_forwarded_tell() {
+        assertThat(runMuted(782, Profile.FULL, new EnumMap<>(RarePath.class), null))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1948, 5240})
+    void requests_stay_in_order_if_their_next_owner_is_gone_before_they_are_sent(int seed) {
+        assertThat(runMuted(seed, Profile.FULL, new EnumMap<>(RarePath.class), null))
+                .isEmpty();
     }
 
     @Test
@@ -78,17 +111,22 @@ class LedgerSimulationTest {
         }
     }
 
+    private static List<String> runPinned(int seed) {
+        return runMuted(seed, Profile.BASIC, new EnumMap<>(RarePath.class), null);
+    }
+
     private static List<String> logOf(int seed) {
         List<String> log = new ArrayList<>();
-        runMuted(seed, new EnumMap<>(RarePath.class), log::add);
+        runMuted(seed, Profile.FULL, new EnumMap<>(RarePath.class), log::add);
         return log;
     }
 
     /** The outages would otherwise log thousands of warnings. */
-    private static List<String> runMuted(int seed, Map<RarePath, Long> counts, @Nullable Consumer<String> log) {
+    private static List<String> runMuted(
+            int seed, Profile profile, Map<RarePath, Long> counts, @Nullable Consumer<String> log) {
         Runnable unmute = MutedThreads.muteCurrent();
         try {
-            return Deployment.run(seed, counts, log);
+            return Deployment.run(seed, profile, counts, log);
         } finally {
             unmute.run();
         }

@@ -21,7 +21,7 @@ final class Oracle {
     /** The part of a leave's budget in which it must keep working. It does not come from the code that is checked. */
     static final Duration WORKING_BUDGET = Duration.ofSeconds(45);
 
-    private static final long MOVED_SENDER_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Ledger ledger;
 
@@ -41,11 +41,7 @@ final class Oracle {
     }
 
     private static boolean isMissing(LedgerEntry entry) {
-        return !entry.hasCaller()
-                && entry.effects == 0
-                && entry.failure == null
-                && !entry.isDiscarded()
-                && entry.mode != Mode.LONG_PIPE_RESULT;
+        return !entry.hasCaller() && entry.effects == 0 && entry.failure == null && !entry.isDiscarded();
     }
 
     void check(List<RoutedNode> nodes) {
@@ -63,13 +59,16 @@ final class Oracle {
                 RarePath.STORE_OUTAGE,
                 RarePath.SLOW_STORE,
                 RarePath.CRASH,
+                RarePath.FULL_OUTBOX,
+                RarePath.FAILING_RECEIVER,
                 RarePath.LEASE_EXPIRY,
                 RarePath.LONG_PASSIVATION,
                 RarePath.FULL_STOP,
                 RarePath.LAST_NODE_STOP)) {
             ledger.entries().stream()
-                    .filter(entry ->
-                            entry.work == Work.PLAIN && entry.origin.node().isStaying())
+                    .filter(entry -> entry.work == Work.PLAIN
+                            && entry.mode != Mode.REUSED_KEY
+                            && entry.origin.node().isStaying())
                     .forEach(entry -> require(entry.failure == null, "A request failed without a disturbance", entry));
         }
     }
@@ -80,10 +79,10 @@ final class Oracle {
                 !isOpen(entry),
                 entry.hasCaller()
                         ? "An ask never ended"
-                        : entry.isPipeResult() ? "A short pipe was abandoned" : "A tell is missing without a cause",
+                        : entry.isPipeResult() ? "A pipe has not ended" : "A tell is missing without a cause",
                 entry);
         require(
-                entry.effects == 0 || entry.mode != Mode.TELL || !entry.isDiscarded(),
+                entry.effects == 0 || entry.hasCaller() || entry.isPipeResult() || !entry.isDiscarded(),
                 "A handler without an effect has sent a tell",
                 entry);
         RequestOutcome outcome = entry.isAnswered
@@ -93,7 +92,14 @@ final class Oracle {
                 outcome != RequestOutcome.APPLIED || entry.effects > 0 || entry.work == Work.DEFER,
                 "A confirmed request had no effect",
                 entry);
-        require(outcome != RequestOutcome.NOT_APPLIED || entry.effects == 0, "A refused request took effect", entry);
+        require(
+                entry.mode != Mode.REUSED_KEY || (entry.runs == 0 && !entry.isAnswered),
+                "A used key was accepted",
+                entry);
+        require(
+                outcome != RequestOutcome.NOT_APPLIED || entry.effects == 0 || entry.isRedelivered,
+                "A refused request took effect",
+                entry);
 
         if (entry.failure != null) {
             ledger.count(
@@ -113,14 +119,21 @@ final class Oracle {
     }
 
     private @Nullable RarePath findCauseOfLoss(LedgerEntry entry) {
+        if (entry.mode == Mode.OUTBOX_MESSAGE) {
+            return null;
+        }
         LedgerEntry parent = entry.origin.parent();
-        if (entry.hasUnclearWrite
-                || (parent != null && parent.hasUnclearWrite)
-                || hasHitPipe(entry, RarePath.MISSING_AFTER_UNCLEAR_WRITE, entry.recipient)) {
+        if (entry.hasUnclearWrite || (parent != null && parent.hasUnclearWrite) || hasFailedAfterOutsideWork(entry)) {
             return RarePath.MISSING_AFTER_UNCLEAR_WRITE;
         }
-        if (entry.hasLostLeaseInHandler || hasHitPipe(entry, RarePath.LEASE_EXPIRY, entry.origin.node())) {
+        if (entry.hasLostLeaseInHandler
+                && (entry.work == Work.AWAIT
+                        || entry.work == Work.ASK
+                        || entry.recipient.type().equals(LedgerRelease.SESSION))) {
             return RarePath.MISSING_AFTER_LEASE_EXPIRY;
+        }
+        if (entry.isPipeResult() && parent != null && isWorkRestarted(parent)) {
+            return RarePath.MISSING_AFTER_RESTARTED_WORK;
         }
         if (entry.work == Work.NEW_FEATURE
                 && ledger.incidents(RarePath.ROLLBACK, entry.sentNanos, Long.MAX_VALUE)
@@ -135,18 +148,37 @@ final class Oracle {
         return hasExhaustedBudget(holder) ? RarePath.MISSING_AFTER_EXHAUSTED_BUDGET : null;
     }
 
-    /** A pipe belongs to its instance, so it ends with any failure of that instance. */
-    private boolean hasHitPipe(LedgerEntry entry, RarePath kind, Object subject) {
-        return entry.isPipeResult()
-                && ledger.incidents(kind, entry.sentNanos, ledger.nextActivationNanos(entry.recipient, entry.sentNanos))
-                        .anyMatch(incident -> subject.equals(incident.subject()));
+    /** A write that sends messages can fail in the wake-up schedule, before it reaches the journal. */
+    private boolean hasFailedAfterOutsideWork(LedgerEntry entry) {
+        return entry.work == Work.ASK
+                && entry.runs > 0
+                && isAnyUnderWay(entry.handledNanos, entry.handledNanos + SECOND_NANOS, RarePath.STORE_OUTAGE)
+                && ledger.entries().stream()
+                        .anyMatch(member -> member.work == Work.SEND
+                                && member.recipient.equals(entry.recipient)
+                                && member.runNanos.contains(entry.handledNanos));
+    }
+
+    /** A pipe for a deferred reply is dropped once a later instance on the same node has started another such pipe. */
+    private boolean isWorkRestarted(LedgerEntry ask) {
+        if (ask.work != Work.PIPE || !ask.hasCaller()) {
+            return false;
+        }
+        long restartNanos = ledger.nextActivationNanos(ask.recipient, ask.handledNanos);
+        return ledger.entries().stream()
+                .anyMatch(later -> later.work == Work.PIPE
+                        && later.hasCaller()
+                        && later.recipient.equals(ask.recipient)
+                        && later.handledOn == ask.handledOn
+                        && later.handledNanos >= restartNanos);
     }
 
     private static boolean hasExhaustedBudget(RoutedNode node) {
         return node.leaveTime().compareTo(WORKING_BUDGET) >= 0;
     }
 
-    /** A leave that simply hangs would excuse every loss, so using up the budget needs a cause too. */
+    /** A leave that simply hangs would excuse every loss, so using up the budget needs a cause too. An entity
+     * notices the end of an outage up to a second later. */
     private void checkLeave(RoutedNode node) {
         if (hasExhaustedBudget(node)) {
             ledger.count(RarePath.EXHAUSTED_BUDGET);
@@ -160,7 +192,11 @@ final class Oracle {
                     hasUnrunnableTell
                             || isAnyUnderWay(endNanos, endNanos, RarePath.LONG_PASSIVATION)
                             || (hasNoSuccessor
-                                    && isAnyUnderWay(endNanos, endNanos, RarePath.STORE_OUTAGE, RarePath.ENDLESS_LOOP)),
+                                    && isAnyUnderWay(
+                                            endNanos - SECOND_NANOS,
+                                            endNanos,
+                                            RarePath.STORE_OUTAGE,
+                                            RarePath.ENDLESS_LOOP)),
                     "A leave used up its budget without a cause",
                     node);
         }
@@ -172,13 +208,14 @@ final class Oracle {
                         ledger.incidents(kind, fromNanos, toNanos).findAny().isPresent());
     }
 
-    /** A keyed ask is a series of attempts, so it has no place in the order. */
+    /** A keyed ask is a series of attempts, so it has no place in the order. Outbox messages have their own. */
     private void checkOrder() {
         Map<List<Object>, List<LedgerEntry>> byPair = new HashMap<>();
         for (LedgerEntry later : ledger.entries()) {
             if (later.effects == 1 && later.mode != Mode.KEYED_ASK && !later.isPipeResult()) {
                 List<LedgerEntry> handled = byPair.computeIfAbsent(
-                        List.of(later.origin.sender(), later.recipient), first -> new ArrayList<>());
+                        List.of(later.origin.sender(), later.recipient, later.mode == Mode.OUTBOX_MESSAGE),
+                        first -> new ArrayList<>());
                 int index = handled.size();
                 for (; index > 0 && handled.get(index - 1).position > later.position; index--) {
                     LedgerEntry earlier = handled.get(index - 1);
@@ -195,19 +232,9 @@ final class Oracle {
     }
 
     private @Nullable RarePath findCauseOfOvertaking(LedgerEntry earlier, LedgerEntry later) {
-        if ((earlier.hasCaller() || later.hasCaller()) && hasWaitedForRollout(earlier)) {
-            return RarePath.OVERTAKEN_IN_ROLLOUT;
-        }
-        if (earlier.origin.node() == later.origin.node()) {
-            return null;
-        }
-        String shard =
-                later.recipient.type() + later.origin.node().shardOf(later.recipient.type(), later.recipient.id());
-        if (ledger.incidents(RarePath.SHARD_STOP, earlier.sentNanos, earlier.handledNanos)
-                .anyMatch(stop -> shard.equals(stop.subject()))) {
-            return RarePath.OVERTAKEN_AFTER_TWO_MOVES;
-        }
-        return later.handledNanos - earlier.sentNanos >= MOVED_SENDER_NANOS ? RarePath.OVERTAKEN_AFTER_LONG_WAIT : null;
+        return (earlier.hasCaller() || later.hasCaller()) && hasWaitedForRollout(earlier)
+                ? RarePath.OVERTAKEN_IN_ROLLOUT
+                : null;
     }
 
     /** A tell also waits behind another one that the rollout holds up. Tells keep their order among themselves. */

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -35,6 +36,7 @@ final class Workload {
             .toList();
 
     private final Ledger ledger;
+    private final Profile profile;
     private final List<Work> works = new ArrayList<>(List.of(Work.PLAIN));
     private RoutedCluster cluster;
     private VirtualScheduler scheduler;
@@ -45,12 +47,20 @@ final class Workload {
     private boolean isLeaseExpiryDue;
     private int nextBlockMillis;
 
+    /** What a run may draw. A pinned seed needs the draws with which it was found. */
+    enum Profile {
+        BASIC,
+        /** Adds redelivered batches, reused keys, slower pipes, full outboxes and failing receivers. */
+        FULL
+    }
+
     /** The references of a node or an entity. */
     interface References {
         <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id);
     }
 
-    Workload(Ledger ledger) {
+    Workload(Ledger ledger, Profile profile) {
+        this.profile = profile;
         this.ledger = ledger;
     }
 
@@ -59,10 +69,85 @@ final class Workload {
         cluster = started;
         scheduler = cluster.simulation().scheduler();
         random = scheduler.random();
-        Stream.of(Work.values())
-                .filter(work -> work != Work.LOOP && random.nextInt(3) != 0)
+        Stream.of(Work.PLAIN, Work.NEW_FEATURE, Work.TELL, Work.ASK, Work.AWAIT, Work.PIPE, Work.DEFER)
+                .filter(work -> random.nextInt(3) != 0)
                 .forEach(works::add);
+        if (profile == Profile.FULL) {
+            drawStoredWork();
+        }
         sendSteadily();
+    }
+
+    private void drawStoredWork() {
+        if (random.nextInt(3) == 0) {
+            works.add(Work.SEND);
+        }
+        if (random.nextInt(3) == 0) {
+            fromAnyNodeLater(this::sendBatchTwice);
+        }
+        if (random.nextInt(25) == 0) {
+            fromAnyNodeLater(this::fillOutbox);
+        }
+    }
+
+    private void fromAnyNodeLater(Consumer<RoutedNode> action) {
+        cluster.afterMillis(random.nextInt(200, 3000), () -> {
+            List<RoutedNode> serving =
+                    cluster.nodes().stream().filter(RoutedNode::isServing).toList();
+            if (isRunning && !serving.isEmpty()) {
+                action.accept(draw(serving));
+            }
+        });
+    }
+
+    /** Does what a broker does after a lost acknowledgment, and then uses one of the keys for another request. */
+    private void sendBatchTwice(RoutedNode first) {
+        EntityName account = drawAccount();
+        List<LedgerEntry> batch = Stream.generate(
+                        () -> ledger.add(new Origin(first, null, null), account, Mode.KEYED_ASK, Work.PLAIN))
+                .limit(random.nextInt(10) == 0 ? 250 : random.nextInt(2, 20))
+                .toList();
+        batch.forEach(entry -> send(first.process()::entity, entry));
+        fromAnyNodeLater(second -> {
+            for (LedgerEntry entry : batch) {
+                entry.isRedelivered = true;
+                ledger.count(RarePath.REDELIVERED_REQUEST);
+                askWithKeyOf(entry, second, entry)
+                        .whenComplete((reply, failure) -> ledger.onRedeliveryEnded(entry, failure));
+            }
+            batch.stream().filter(entry -> entry.isAnswered).findFirst().ifPresent(used -> {
+                LedgerEntry other = ledger.add(new Origin(second, null, null), account, Mode.REUSED_KEY, Work.PLAIN);
+                ledger.count(RarePath.REUSED_KEY);
+                askWithKeyOf(used, second, other).whenComplete((reply, failure) -> ledger.onOutcome(other, failure));
+            });
+        });
+    }
+
+    private static CompletionStage<Void> askWithKeyOf(LedgerEntry keyOwner, RoutedNode from, LedgerEntry entry) {
+        String id = entry.recipient.id();
+        return LedgerRelease.isNewOn(from)
+                ? from.process()
+                        .entity(NewAccount.class, id)
+                        .once(keyOf(keyOwner))
+                        .ask(new NewAccount.Run(entry.id))
+                : from.process().entity(Account.class, id).once(keyOf(keyOwner)).ask(new Account.Run(entry.id));
+    }
+
+    private static String keyOf(LedgerEntry entry) {
+        return "key-" + entry.id;
+    }
+
+    private void fillOutbox(RoutedNode node) {
+        EntityName account = drawAccount();
+        ledger.record(RarePath.FULL_OUTBOX, account, Duration.ZERO);
+        sendFrom(node, account, Mode.TELL, Work.FILL);
+        for (int left = random.nextInt(2, 10); left > 0; left--) {
+            sendFrom(node, account, Mode.TELL, left % 2 == 0 ? Work.SEND : Work.PLAIN);
+        }
+    }
+
+    int maxPipeMillis() {
+        return profile == Profile.FULL ? 20_000 : 4500;
     }
 
     void stop() {
@@ -98,7 +183,7 @@ final class Workload {
             work = Work.PLAIN;
         }
         EntityName recipient = switch (work) {
-            case NEW_FEATURE -> drawAccount();
+            case NEW_FEATURE, SEND -> drawAccount();
             // With group commit, a handler must not await.
             case AWAIT ->
                 draw(ENTITIES.subList(
@@ -161,7 +246,7 @@ final class Workload {
             } else {
                 CompletionStage<Void> reply = entry.mode == Mode.ASK
                         ? to.ask(request)
-                        : to.once("key-" + entry.id).ask(request);
+                        : to.once(keyOf(entry)).ask(request);
                 return reply.handle((value, failure) -> {
                     ledger.onOutcome(entry, failure);
                     return entry;

@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.ShardBalancing;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -170,7 +171,8 @@ class CoordinatorActorTest {
                 system,
                 ShardingSettings.defaults(),
                 "Door",
-                new ShardBalancing(system.settings().config(), (address, type) -> {}, type -> false),
+                new ShardBalancing(
+                        system.settings().config(), HandOffDeadlines.DEFAULT, (address, type) -> {}, type -> false),
                 due -> CompletableFuture.completedFuture(List.of()));
         ClusterShardingSettings settings = ClusterShardingSettings.create(system);
         ActorRef replicator = store.getRef();

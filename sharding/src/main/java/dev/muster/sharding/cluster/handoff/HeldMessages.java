@@ -9,7 +9,6 @@ import dev.muster.sharding.foundation.request.IdempotentCalls;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
@@ -50,16 +49,15 @@ public final class HeldMessages {
     /**
      * Adds a new request. Returns false if there is no room for it.
      *
-     * @param mayOverdraw whether it is a tell that its sender already considers sent, so that only memory bounds it
+     * @param isAccepted whether it is a tell that has reserved its room
      */
-    public boolean offer(RequestDelivery delivery, boolean mayOverdraw, boolean isDelayed) {
+    public boolean offer(RequestDelivery delivery, boolean isAccepted, boolean isDelayed) {
         int bytes = delivery.estimatedBytes();
-        if (!budget.hasRoom(MemoryUse.UNSENT_REQUESTS, bytes, unsentBytes)
-                && !(mayOverdraw && budget.mayOverdraw(bytes))) {
+        if (!isAccepted && !budget.hasRoom(MemoryUse.UNSENT_REQUESTS, bytes, unsentBytes)) {
             budget.recordRefusal(MemoryUse.UNSENT_REQUESTS);
             return false;
         }
-        int limit = mayOverdraw ? Integer.MAX_VALUE : ofType.limit();
+        int limit = isAccepted ? Integer.MAX_VALUE : ofType.limit();
         if (isDelayed) {
             ofType.others().incrementAndGet();
         } else if (ofType.unsent().getAndUpdate(count -> count < limit ? count + 1 : count) >= limit) {
@@ -70,6 +68,12 @@ public final class HeldMessages {
         delivery.markWaiting();
         order.add(delivery, isDelayed ? Phase.DELAYED : Phase.UNSENT);
         return true;
+    }
+
+    /** Returns whether a handler's tell has room. Only memory bounds it, and it may overdraw the budget. */
+    public boolean mayOverdraw(RequestDelivery tell) {
+        int bytes = tell.estimatedBytes();
+        return budget.mayOverdraw(bytes) || budget.hasRoom(MemoryUse.UNSENT_REQUESTS, bytes, unsentBytes);
     }
 
     /** Moves the delayed requests that no longer have to wait to the end of the unsent ones. */
@@ -85,6 +89,11 @@ public final class HeldMessages {
         ofType.others().incrementAndGet();
         budget.charge(MemoryUse.QUEUED, delivery.estimatedBytes());
         order.add(delivery, Phase.HANDED_BACK);
+    }
+
+    /** See {@link HeldOrder#beginOwnHandBack}. */
+    public void beginOwnHandBack() {
+        order.beginOwnHandBack();
     }
 
     /** Discards the asks that are no longer waiting. A returned idempotent request outlasts its attempt. */
@@ -122,8 +131,15 @@ public final class HeldMessages {
 
     /** Returns whether a request between these entities has been handed back, which no later one may overtake. */
     public boolean hasHandedBack(@Nullable Pair pair) {
-        return order.stream(Phase.HANDED_BACK)
-                .anyMatch(earlier -> earlier.sender() != null && Objects.equals(pair, Pair.of(earlier)));
+        return order.stream(Phase.HANDED_BACK).anyMatch(earlier -> pair != null && mayBeBetween(pair, earlier));
+    }
+
+    /** A request that has crossed the network only shows that some entity has sent it. */
+    private static boolean mayBeBetween(Pair pair, RequestDelivery request) {
+        return request.sender() == null
+                ? request.senderStay() != RequestDelivery.NO_STAY
+                        && request.entityId().equals(pair.recipient().id())
+                : pair.equals(Pair.of(request));
     }
 
     /** Returns false for a queued request that a sibling waits for, unless handling it would overtake an earlier one. */

@@ -34,12 +34,27 @@ public final class HeldOrder<R> {
     private record Entry<R>(R request, Phase phase) {}
 
     private final Queue<Entry<R>> handedBack = new ArrayDeque<>(0);
+
+    /** Those that were handed back before {@link #beginOwnHandBack}. */
+    private final Queue<Entry<R>> leftOver = new ArrayDeque<>(0);
+
     private final Queue<Entry<R>> unsent = new ArrayDeque<>(0);
     private final Queue<Entry<R>> delayed = new ArrayDeque<>(0);
 
     public void add(R request, Phase phase) {
         assert phase != Phase.RESUMED : "only a delayed request resumes";
         queueOf(phase).add(new Entry<>(request, phase));
+    }
+
+    /**
+     * Is called when this node hands back its own queues. Requests that it still holds from an earlier move have never
+     * reached them, so they are younger than those that another node has forwarded there.
+     */
+    public void beginOwnHandBack() {
+        handedBack.addAll(leftOver);
+        leftOver.clear();
+        leftOver.addAll(handedBack);
+        handedBack.clear();
     }
 
     /** Puts the delayed requests that no longer have to wait behind the unsent ones. */
@@ -52,6 +67,7 @@ public final class HeldOrder<R> {
     /** Offers the requests that are not delayed in the order in which they were sent, and removes those taken. */
     public void removeIf(BiPredicate<R, Phase> tryTake) {
         removeIf(handedBack, tryTake);
+        removeIf(leftOver, tryTake);
         removeIf(unsent, tryTake);
     }
 
@@ -66,12 +82,13 @@ public final class HeldOrder<R> {
 
     /** Returns the requests in a phase. The unsent ones include those that have resumed. */
     public Stream<R> stream(Phase phase) {
-        return queueOf(phase).stream().map(Entry::request);
+        return Stream.concat(queueOf(phase).stream(), phase == Phase.HANDED_BACK ? leftOver.stream() : Stream.empty())
+                .map(Entry::request);
     }
 
     /** Returns the number of requests that wait only for the owner. */
     public int size() {
-        return handedBack.size() + unsent.size();
+        return handedBack.size() + leftOver.size() + unsent.size();
     }
 
     private Queue<Entry<R>> queueOf(Phase phase) {

@@ -117,8 +117,11 @@ public record LeaveView(
     /**
      * Returns whether a shard that was not {@linkplain #opensShards opened} serves a sender. A member that stays holds
      * its requests for the next host instead, or its load could prevent the stop.
+     *
+     * @param awaitsSenders whether requests to the shard are held until another node has delivered earlier ones. That
+     *     node has to be served, because the leave waits for the held requests
      */
-    public boolean reopensShardsFor(String typeName, NodeId sender, NodeId self) {
-        return !closed.contains(typeName) && (sender.equals(self) || leavers.containsKey(sender));
+    public boolean reopensShardsFor(String typeName, NodeId sender, NodeId self, boolean awaitsSenders) {
+        return !closed.contains(typeName) && (awaitsSenders || sender.equals(self) || leavers.containsKey(sender));
     }
 }

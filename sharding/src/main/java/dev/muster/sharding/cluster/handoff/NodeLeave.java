@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * in two waves (Mattern, "Algorithms for Distributed Termination Detection", 1987): all leavers have reported that they
  * are idle, and when asked again, none has had work in between.
  *
- * <p>A step without progress lets the next one begin, but only the end of the budget or a lasting loss of the node
- * lease abandons work. Not thread safe.
+ * <p>A step without progress lets the next one begin, but only the end of the budget abandons a tell. A lasting
+ * loss of the node lease abandons other work. Not thread safe.
  */
 @Pure
 public final class NodeLeave {
@@ -102,6 +102,12 @@ public final class NodeLeave {
          * has a host.
          */
         boolean hasUndeliveredWork();
+
+        /** Returns whether tells wait at their entities on this node, for any reason. */
+        boolean hasWaitingTells();
+
+        /** Returns whether tells wait at their entities on this node for outbox messages to be delivered. */
+        boolean hasTellsAwaitingOutbox();
 
         /** Returns whether an ask of the application, or a reply, is still on its way. */
         boolean hasUnfinishedCalls();
@@ -207,7 +213,7 @@ public final class NodeLeave {
             }
             return outputs;
         }
-        leaseSeenNanos = node.hasLease() ? nowNanos : leaseSeenNanos;
+        leaseSeenNanos = node.hasLease() || hasTellsToSave(node) ? nowNanos : leaseSeenNanos;
         // A shard can start until the view of a closed type has been published, so the release comes a tick later.
         closed.stream().filter(type -> !node.hasShards(type)).forEach(type -> release(type, outputs));
         long idleVersion = phase == Phase.FINISHING ? idleVersion(node) : LeaveStatus.BUSY;
@@ -265,6 +271,11 @@ public final class NodeLeave {
                         .noneMatch(leaver ->
                                 leaver.getValue().stage() == Stage.HANDING_OFF && goesFirst.test(leaver.getKey()))
                 || !hasEntities(node);
+    }
+
+    /** The wait for a lease ends early only if that loses no tell. */
+    private static boolean hasTellsToSave(Conditions node) {
+        return node.hasWaitingTells() || node.hasUndeliveredWork();
     }
 
     private boolean mustClose(long nowNanos, Conditions node) {
@@ -332,6 +343,7 @@ public final class NodeLeave {
     }
 
     private void finish(long nowNanos, Conditions node, long idleVersion, List<Output> outputs) {
+        isCuttingOff = nowNanos - phaseStartNanos >= deadlines.siblings().toNanos() && !node.hasTellsAwaitingOutbox();
         if (idleVersion != LeaveStatus.BUSY && (!keepsAnyType(node) || areAllLeaversDone(idleVersion, node))) {
             close(nowNanos, node, outputs);
         } else if (node.hasOpenShards() && nowNanos - nextRoundNanos >= 0 && hasDrained(nowNanos, node)) {
@@ -348,7 +360,6 @@ public final class NodeLeave {
         nextRoundNanos =
                 nowNanos + Math.min(elapsedNanos / 4, deadlines.repeat().toNanos());
         leastRemaining = Long.MAX_VALUE;
-        isCuttingOff = elapsedNanos >= deadlines.siblings().toNanos();
         boolean shutsOutOthers = isCuttingOff && !leavers.keySet().containsAll(node.peers());
         if (shutsOutOthers || !hasEntities(node)) {
             node.hostedTypes().forEach(type -> outputs.add(new Output.StopShards(type)));

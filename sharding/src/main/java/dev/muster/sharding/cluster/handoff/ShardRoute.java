@@ -140,6 +140,16 @@ public final class ShardRoute {
         return isCurrentOwner(from, releasedEpoch) ? forgetOwner(nowNanos) : retryLocate(nowNanos, 1);
     }
 
+    /** Called when a request is handed back. If the route to its owner is still open, the drain request was lost. */
+    public List<RouteOutput> onHandedBack(NodeId from, long stoppedEpoch, long nowNanos) {
+        return state == State.OPEN && isCurrentOwner(from, stoppedEpoch) ? forgetOwner(nowNanos) : List.of();
+    }
+
+    /** Called when a wait has ended, because of which a reply to the locate request may have been ignored. */
+    public List<RouteOutput> onWaitEnded(long nowNanos) {
+        return retryLocate(nowNanos, 1);
+    }
+
     /** Called when a member is removed. It will not reply, release the shard or deliver what was sent to it. */
     public List<RouteOutput> onMemberRemoved(NodeId node, long nowNanos) {
         removedNodes.addLast(node);

@@ -3,8 +3,8 @@ package dev.muster.sharding.cluster.placement;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.threads.PerSystemExtensionId;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.pekko.DrainSchedule;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,7 +20,9 @@ public final class AnnouncedDrains implements Extension {
     private static final PerSystemExtensionId<AnnouncedDrains> ID =
             new PerSystemExtensionId<>(system -> new AnnouncedDrains());
 
-    private final Map<String, Map<String, List<Integer>>> byAddress = new ConcurrentHashMap<>();
+    private record Drain(Map<String, List<Integer>> shardsByType, Duration step) {}
+
+    private final Map<String, Drain> byAddress = new ConcurrentHashMap<>();
 
     private final Set<NodeId> leavers = ConcurrentHashMap.newKeySet();
 
@@ -30,8 +32,8 @@ public final class AnnouncedDrains implements Extension {
         return ID.get(system);
     }
 
-    public void put(NodeId member, Map<String, List<Integer>> shardsByType) {
-        byAddress.put(member.address(), shardsByType);
+    public void put(NodeId member, Map<String, List<Integer>> shardsByType, Duration step) {
+        byAddress.put(member.address(), new Drain(shardsByType, step));
     }
 
     /** Records that a member has announced its leave, which can be long before its hand-off. */
@@ -49,11 +51,11 @@ public final class AnnouncedDrains implements Extension {
     }
 
     DrainSchedule.@Nullable Announcement find(String address, String typeName) {
-        List<Integer> shards = byAddress.getOrDefault(address, Map.of()).get(typeName);
-        return shards == null
+        Drain drain = byAddress.get(address);
+        List<Integer> shards = drain == null ? null : drain.shardsByType().get(typeName);
+        return drain == null || shards == null
                 ? null
                 : new DrainSchedule.Announcement(
-                        shards.stream().map(String::valueOf).collect(Collectors.toSet()),
-                        HandOffDeadlines.DEFAULT.step());
+                        shards.stream().map(String::valueOf).collect(Collectors.toSet()), drain.step());
     }
 }

@@ -16,17 +16,20 @@ import java.util.TreeSet;
 @Pure
 final class MoveTurns {
     /** After this time, a shard that has not moved is stuck, and no longer holds up the other hosts. */
-    private static final long MAX_MOVE_NANOS =
-            HandOffDeadlines.DEFAULT.siblings().toNanos();
+    private final long maxMoveNanos;
 
     /** After this time, the next host gets its turn, because a shard that fails to quiesce stays due. */
-    private static final long MAX_TURN_NANOS =
-            HandOffDeadlines.DEFAULT.senders().toNanos();
+    private final long maxTurnNanos;
 
     private final Set<String> movingTypes = new TreeSet<>();
     private String host = "";
     private long lastStartNanos;
     private long turnStartNanos;
+
+    MoveTurns(HandOffDeadlines deadlines) {
+        this.maxMoveNanos = deadlines.siblings().toNanos();
+        this.maxTurnNanos = deadlines.senders().toNanos();
+    }
 
     /**
      * Returns the host whose due shards may start moving now, if any. Is called at every rebalance interval of each type.
@@ -37,10 +40,10 @@ final class MoveTurns {
         if (!isMoving) {
             movingTypes.remove(typeName);
         }
-        if (nowNanos - lastStartNanos >= MAX_MOVE_NANOS) {
+        if (nowNanos - lastStartNanos >= maxMoveNanos) {
             movingTypes.clear();
         }
-        if (!hostsWithDueShards.contains(host) || nowNanos - turnStartNanos >= MAX_TURN_NANOS) {
+        if (!hostsWithDueShards.contains(host) || nowNanos - turnStartNanos >= maxTurnNanos) {
             if (hostsWithDueShards.isEmpty() || !movingTypes.isEmpty()) {
                 return Optional.empty();
             }

@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.placement;
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -36,7 +37,7 @@ public final class ShardBalancing {
     private final LoadBalancer loadBalancer;
 
     @GuardedBy("this")
-    private final MoveTurns turns = new MoveTurns();
+    private final MoveTurns turns;
 
     /** By the name of a type, or of a group's types joined with {@code +}. */
     @GuardedBy("this")
@@ -71,7 +72,11 @@ public final class ShardBalancing {
      * @param couldUseGroupCommit whether the warning about a hot key of the named type should recommend group commit
      */
     public ShardBalancing(
-            Config config, BiConsumer<String, String> requestReport, Predicate<String> couldUseGroupCommit) {
+            Config config,
+            HandOffDeadlines deadlines,
+            BiConsumer<String, String> requestReport,
+            Predicate<String> couldUseGroupCommit) {
+        this.turns = new MoveTurns(deadlines);
         LoadBalancingSettings settings = readSettings(config);
         this.requestReport = requestReport;
         this.couldUseGroupCommit = couldUseGroupCommit;

@@ -28,15 +28,26 @@ public interface EntityGateway extends AskTarget {
         Activation send(RequestDelivery delivery, @Nullable Activation cachedActivation);
 
         /**
-         * Like {@link #send}, for a handler that has returned. Its tell may overdraw the node's memory budget, because
-         * it is already in memory and nobody could retry it.
+         * Checks that a tell of a running handler has room. It may overdraw the node's memory budget, because the
+         * handler's own request has been accepted.
+         *
+         * @throws dev.muster.sharding.Overloaded if it has none
          */
+        default void requireRoomFromHandler(RequestDelivery tell, @Nullable Activation cachedActivation) {}
+
+        /** Like {@link #send}, for a handler that has returned. Its tell is not refused for lack of room anymore. */
         default @Nullable Activation sendFromHandler(RequestDelivery delivery, @Nullable Activation cachedActivation) {
             return send(delivery, cachedActivation);
         }
 
-        /** Notes that an entity sends through this route, so that its requests stay in order if it moves. */
-        default void addSender(EntityName sender) {}
+        /**
+         * Notes that an entity sends through this route, so that its requests stay in order if it moves.
+         *
+         * @return the {@link RequestDelivery#senderStay} for its request
+         */
+        default int addSender(EntityName sender) {
+            return RequestDelivery.NO_STAY;
+        }
     }
 
     /** The gateways of one node. */

@@ -374,7 +374,7 @@ public final class ShardedRef<E extends Entity<E>>
                         && TOPIC_TYPE.equals(gateway.typeContext().typeName())
                 ? Activation.runningHandler()
                 : sender;
-        EntityName from = registerSender(holder);
+        EntityName from = findSender(holder);
         EntityTypeContext type = gateway.typeContext();
         Object payload;
         try {
@@ -387,7 +387,7 @@ public final class ShardedRef<E extends Entity<E>>
         RequestDelivery delivery = type.toDelivery(id, payload, pending, key, trace)
                 .withPurpose(purpose)
                 .withContext(ofCall)
-                .withSender(from);
+                .withSender(from, register(from));
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (holder == null) {
                 sendEarlierTells();
@@ -439,7 +439,7 @@ public final class ShardedRef<E extends Entity<E>>
         }
         gateway.asks().requireRunning();
         EntityBehavior holder = sender == null ? Activation.runningHandler() : sender;
-        EntityName from = registerSender(holder);
+        EntityName from = findSender(holder);
         String trace = gateway.observer().traceTell(id, request.getClass());
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
@@ -448,10 +448,23 @@ public final class ShardedRef<E extends Entity<E>>
         RequestDelivery delivery = gateway.typeContext()
                 .toDelivery(id, gateway.typeContext().toLocalPayload(request), replyTo, null, trace)
                 .withContext(contextToSend())
-                .withSender(from);
+                .withSender(from, register(from));
+        if (holder != null && holder.defersSends()) {
+            reserveRoom(holder, delivery);
+        }
         boolean isDeferred = holder != null && holder.tryDeferRequest(asDeferredTell(() -> sendDeferred(delivery)));
         if (!isDeferred) {
             send(delivery);
+        }
+    }
+
+    /** A handler must learn before its commit that a tell has no room, because nobody could repeat it afterward. */
+    private void reserveRoom(EntityBehavior handler, RequestDelivery tell) {
+        route.requireRoomFromHandler(tell, cachedActivation);
+        if (!handler.sideEffects().tryReserveTell(gateway.asks().budget(), tell.estimatedBytes())) {
+            gateway.counters().overloads.increment();
+            throw new Overloaded(tell.label()
+                    + ": the memory budget has no room for more tells of running handlers; nothing was done");
         }
     }
 
@@ -473,12 +486,8 @@ public final class ShardedRef<E extends Entity<E>>
         return sender == null ? new OutsideTell(this, send) : send;
     }
 
-    private @Nullable EntityName registerSender(@Nullable EntityBehavior holder) {
-        EntityName name = findSender(holder);
-        if (name != null) {
-            route.addSender(name);
-        }
-        return name;
+    private int register(@Nullable EntityName from) {
+        return from == null ? RequestDelivery.NO_STAY : route.addSender(from);
     }
 
     /** A handler may also use a reference that it did not create, for example in an injected service. */

@@ -38,6 +38,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.ActorRef;
@@ -68,6 +69,10 @@ public final class EntityRegion implements EntityGateway {
     private final List<ShardRouter> routers;
     private final HeldMessages.Counts heldMessageCounts;
     private final OnDemandTimer locateRetryTimer;
+
+    /** The departures that wait for a route of this region, which has to be located even if it holds nothing. */
+    private final AtomicInteger routeWatchers = new AtomicInteger();
+
     private final HotKeysTracker hotKeys;
     private final CompletableFuture<ActorRef> pekkoRegion = new CompletableFuture<>();
     private final AtomicReference<@Nullable CompletableFuture<Map<String, ShardLocation>>> pendingLocationQuery =
@@ -104,7 +109,7 @@ public final class EntityRegion implements EntityGateway {
                         LOCATE_RETRY_INTERVAL,
                         node.system().dispatchers().lookup(StreamTransport.DISPATCHER)),
                 this::retryLocateRequests,
-                () -> heldMessageCount() > 0);
+                this::isLocating);
         this.routers = IntStream.range(0, settings.shards())
                 .mapToObj(shard -> new ShardRouter(this, new ShardId(shard)))
                 .toList();
@@ -260,9 +265,19 @@ public final class EntityRegion implements EntityGateway {
         locateRetryTimer.arm();
     }
 
-    /** Repeats the locate requests that are due, for shards with held messages. */
+    void addRouteWatchers(int change) {
+        if (routeWatchers.addAndGet(change) > 0) {
+            locateRetryTimer.arm();
+        }
+    }
+
+    private boolean isLocating() {
+        return heldMessageCount() > 0 || routeWatchers.get() > 0;
+    }
+
+    /** Repeats the locate requests that are due. */
     private void retryLocateRequests() {
-        if (heldMessageCount() > 0) {
+        if (isLocating()) {
             long nowNanos = node.nanoTime();
             routers.forEach(router -> router.tick(nowNanos));
         }

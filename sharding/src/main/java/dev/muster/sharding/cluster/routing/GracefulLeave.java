@@ -12,7 +12,6 @@ import dev.muster.sharding.cluster.handoff.NodeLeave.Output;
 import dev.muster.sharding.cluster.placement.AnnouncedDrains;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WatchKey;
@@ -61,7 +60,7 @@ public final class GracefulLeave {
     GracefulLeave(ShardingNode node) {
         this.node = node;
         this.conditions = new LeaveConditions(node);
-        this.leave = new NodeLeave(HandOffDeadlines.DEFAULT, node.cluster().leaveBudget());
+        this.leave = new NodeLeave(node.deadlines(), node.cluster().leaveBudget());
         this.view = leave.view();
     }
 
@@ -91,7 +90,8 @@ public final class GracefulLeave {
     private void recordDrain(NodeId leaver, LeaveStatus status) {
         AnnouncedDrains.of(node.system()).addLeaver(leaver);
         if (status.stage() == LeaveStatus.Stage.HANDING_OFF) {
-            AnnouncedDrains.of(node.system()).put(leaver, status.handedOff());
+            AnnouncedDrains.of(node.system())
+                    .put(leaver, status.handedOff(), node.deadlines().step());
         }
     }
 
@@ -188,7 +188,8 @@ public final class GracefulLeave {
             return CompletableFuture.completedFuture(Done.done());
         }
         return NodeThreads.of(node.system())
-                .orTimeout(node.asks().whenCurrentAsksComplete(), HandOffDeadlines.DEFAULT.step())
+                .orTimeout(
+                        node.asks().whenCurrentAsksComplete(), node.deadlines().step())
                 .handle((all, failure) -> Done.done());
     }
 

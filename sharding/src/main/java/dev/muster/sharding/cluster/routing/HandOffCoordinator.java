@@ -24,12 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The coordinator's side of the hand-off protocol for one entity type. It asks the owners to quiesce shards, and
- * returns the shards that quiesce within {@link #ROUND_TIMEOUT}. Only one round runs at a time. Thread safe.
+ * returns the shards that quiesce within {@link #roundTimeout}. Only one round runs at a time. Thread safe.
  */
 final class HandOffCoordinator {
-    /** Longer than the time after which an owner abandons a hand-off. */
-    static final Duration ROUND_TIMEOUT = HandOffDeadlines.DEFAULT.prepare().plusSeconds(1);
-
+    private final HandOffDeadlines deadlines;
     private final String typeName;
     private final Executor afterRoundTimeout;
     private final Executor afterRepeatInterval;
@@ -42,7 +40,7 @@ final class HandOffCoordinator {
     private @Nullable Round currentRound;
 
     /** One round of preparation, with the shards that are still pending and those already quiesced. */
-    private static final class Round {
+    private final class Round {
         private final long number;
         private final long startNanos = System.nanoTime();
         private final Map<String, SortedSet<ShardId>> byOwner;
@@ -61,8 +59,8 @@ final class HandOffCoordinator {
          * serving them.
          */
         Collection<ShardId> shardsToMove() {
-            boolean isLate = System.nanoTime() - startNanos
-                    > HandOffDeadlines.DEFAULT.senders().toNanos();
+            boolean isLate =
+                    System.nanoTime() - startNanos > deadlines.senders().toNanos();
             return isLate ? List.of() : quiesced;
         }
     }
@@ -74,11 +72,21 @@ final class HandOffCoordinator {
      * @param sendToOwner sends a request to the owner at an address, if that node is a member
      */
     HandOffCoordinator(
-            String typeName, NodeThreads threads, Executor executor, BiConsumer<String, PrepareHandOff> sendToOwner) {
+            String typeName,
+            HandOffDeadlines deadlines,
+            NodeThreads threads,
+            Executor executor,
+            BiConsumer<String, PrepareHandOff> sendToOwner) {
         this.typeName = typeName;
-        this.afterRoundTimeout = threads.delayed(ROUND_TIMEOUT, executor);
-        this.afterRepeatInterval = threads.delayed(HandOffDeadlines.DEFAULT.repeat(), executor);
+        this.deadlines = deadlines;
+        this.afterRoundTimeout = threads.delayed(roundTimeout(deadlines), executor);
+        this.afterRepeatInterval = threads.delayed(deadlines.repeat(), executor);
         this.sendToOwner = sendToOwner;
+    }
+
+    /** Returns a time that is longer than that after which an owner abandons a hand-off. */
+    static Duration roundTimeout(HandOffDeadlines deadlines) {
+        return deadlines.prepare().plusSeconds(1);
     }
 
     /**
@@ -101,8 +109,7 @@ final class HandOffCoordinator {
     /** Sends and repeats the requests, but not after the owners' timeout, when they would start over. */
     private synchronized void requestPendingShards(Round round) {
         if (currentRound != round
-                || System.nanoTime() - round.startNanos
-                        >= HandOffDeadlines.DEFAULT.prepare().toNanos()) {
+                || System.nanoTime() - round.startNanos >= deadlines.prepare().toNanos()) {
             return;
         }
         round.byOwner.forEach((address, shards) -> {

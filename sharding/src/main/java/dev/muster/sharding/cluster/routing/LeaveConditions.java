@@ -156,6 +156,16 @@ final class LeaveConditions implements NodeLeave.Conditions {
     }
 
     @Override
+    public boolean hasWaitingTells() {
+        return node.regions().stream().anyMatch(region -> region.entities().hasWaitingTells());
+    }
+
+    @Override
+    public boolean hasTellsAwaitingOutbox() {
+        return node.regions().stream().anyMatch(region -> region.entities().hasBlockedTells());
+    }
+
+    @Override
     public boolean hasUnfinishedCalls() {
         takenBackAsks.removeIf(ReplyTo::isFinished);
         List<NodeId> peers = peers();

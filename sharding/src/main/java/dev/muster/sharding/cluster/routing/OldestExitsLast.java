@@ -1,6 +1,5 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -23,19 +22,19 @@ final class OldestExitsLast {
 
     private final ActorSystem system;
     private final GracefulLeave leave;
-    private final long deadlineNanos =
-            System.nanoTime() + HandOffDeadlines.DEFAULT.step().toNanos();
+    private final long deadlineNanos;
     private final CompletableFuture<Done> mayExit = new CompletableFuture<>();
 
-    private OldestExitsLast(ActorSystem system, GracefulLeave leave) {
+    private OldestExitsLast(ActorSystem system, GracefulLeave leave, Duration maxWait) {
         this.system = system;
         this.leave = leave;
+        this.deadlineNanos = System.nanoTime() + maxWait.toNanos();
     }
 
-    static void addShutdownTask(ActorSystem system, GracefulLeave leave) {
+    static void addShutdownTask(ActorSystem system, GracefulLeave leave, Duration maxWait) {
         CoordinatedShutdown.get(system)
                 .addTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion(), "muster-oldest-exits-last", () -> {
-                    OldestExitsLast waiter = new OldestExitsLast(system, leave);
+                    OldestExitsLast waiter = new OldestExitsLast(system, leave, maxWait);
                     waiter.poll();
                     return waiter.mayExit;
                 });

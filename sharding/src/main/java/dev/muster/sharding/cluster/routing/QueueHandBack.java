@@ -4,9 +4,12 @@ import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.transport.RemoteSender;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.core.entity.SiblingWaits;
+import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.util.Collection;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -18,7 +21,10 @@ import java.util.function.Predicate;
  * not stop until the markers have been echoed.
  *
  * <p>Which senders take their requests back is decided once. Otherwise one request might be handled here after an
- * earlier one had left. The tells of a sender that has been removed are passed on by this node. Thread safe.
+ * earlier one had left. The tells of a sender that has been removed are passed on by this node.
+ *
+ * <p>So are the <em>orphans</em>, whose sending entity has left its node. Its later requests return to another node, so
+ * neither node could restore their order. All members hold their requests until the orphans have arrived. Thread safe.
  */
 final class QueueHandBack {
     private final ShardRouter router;
@@ -29,9 +35,15 @@ final class QueueHandBack {
     private final Set<NodeId> remainingMembers = ConcurrentHashMap.newKeySet();
     private final Set<Stream> unconfirmed = ConcurrentHashMap.newKeySet();
 
+    /** The stays that each sender has reported as present when it flushed. */
+    private final Map<NodeId, List<Integer>> presentStays;
+
+    private volatile boolean hasOrphans;
+
     private record Stream(NodeId node, int number) {}
 
-    QueueHandBack(ShardRouter router, long epoch) {
+    QueueHandBack(ShardRouter router, long epoch, Map<NodeId, List<Integer>> presentStays) {
+        this.presentStays = Map.copyOf(presentStays);
         this.router = router;
         this.node = router.region().node();
         this.epoch = epoch;
@@ -54,11 +66,18 @@ final class QueueHandBack {
         return switch (obstacle.fateOf(delivery.isTell())) {
             case WAITS -> false;
             case MOVES -> {
-                move(delivery, obstacle);
+                move(delivery, obstacle, members);
                 yield true;
             }
             case REFUSED -> {
                 node.counters().undeliveredRequests.increment();
+                if (delivery.replyTo() instanceof RemoteSender sender && members.contains(sender.from())) {
+                    delivery.replyTo()
+                            .fail(
+                                    ReplyStatus.NOT_OWNER,
+                                    delivery.label()
+                                            + " has moved, and so has the entity that sent this request; nothing was stored");
+                }
                 yield true;
             }
         };
@@ -71,7 +90,7 @@ final class QueueHandBack {
         if (!(delivery.replyTo() instanceof RemoteSender sender)) {
             return RequestObstacle.SHARD_MOVING;
         }
-        if (!members.contains(sender.from())) {
+        if (!members.contains(sender.from()) || isOrphan(delivery, members)) {
             return RequestObstacle.SENDER_GONE;
         }
         // A node that has closed can still ask, which would overtake the tells that were passed on for it.
@@ -80,9 +99,30 @@ final class QueueHandBack {
                 : RequestObstacle.NO_NEXT_OWNER;
     }
 
-    private void move(RequestDelivery delivery, RequestObstacle obstacle) {
-        if (obstacle == RequestObstacle.SENDER_GONE) { // No later request can overtake it.
-            takeBackLocally(delivery.withReplyTo(router.region().tellReplyTo()));
+    private boolean isOrphan(RequestDelivery delivery, Set<NodeId> members) {
+        int stay = delivery.senderStay();
+        if (stay == RequestDelivery.NO_STAY || stay == RequestDelivery.ENDED_STAY) {
+            return stay == RequestDelivery.ENDED_STAY;
+        }
+        if (!(delivery.replyTo() instanceof RemoteSender sender)) {
+            return !router.presentStays().contains(stay);
+        }
+        List<Integer> present = presentStays.get(sender.from());
+        return !members.contains(sender.from()) || (present != null && !present.contains(stay));
+    }
+
+    boolean hasOrphans() {
+        return hasOrphans;
+    }
+
+    private void move(RequestDelivery delivery, RequestObstacle obstacle, Set<NodeId> members) {
+        boolean isOrphan = isOrphan(delivery, members);
+        if (isOrphan) {
+            hasOrphans = true;
+        }
+        if (obstacle == RequestObstacle.SENDER_GONE) {
+            takeBackLocally(delivery.withReplyTo(router.region().tellReplyTo())
+                    .withSender(null, isOrphan ? RequestDelivery.ENDED_STAY : RequestDelivery.NO_STAY));
         } else if (delivery.replyTo() instanceof RemoteSender sender) {
             unconfirmed.add(new Stream(sender.from(), sender.stream()));
             sender.handBack(router.shard().number(), epoch, delivery);

@@ -1,64 +1,140 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
-import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.marker.GuardedBy;
+import dev.muster.sharding.cluster.handoff.SenderWaits.Source;
+import dev.muster.sharding.cluster.handoff.SenderWaits.Wait;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
-import java.time.Duration;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Keeps the asks and tells of an entity in order while that entity moves to another node. Thread safe.
  *
  * <p>When a shard stops, the last requests of its entities may still be held on this node or be on their way, and those
  * from the next owner could overtake them. The shard cannot wait for them, because their recipients may be moving too,
- * and waiting for it in turn. It therefore tells all possible next owners which shards these requests are for, and stops
- * once they have confirmed that. The next owner runs the entities as usual, because a recipient may be waiting for them.
+ * and waiting for it in turn. It therefore announces which shards these requests are for, and stops once all
+ * possible next owners have confirmed that. The next owner runs the entities as usual, because a recipient may be waiting for them.
  * It only holds their requests to each of those shards, until this node reports that the earlier ones are in their
- * mailboxes, or is removed.
+ * mailboxes, or is removed. A wait also ends if it is not renewed, because a node of an earlier release gives up silently.
+ *
+ * <p>If such a recipient then moves before it has handled them, its owner forwards them as orphans; see {@link
+ * QueueHandBack}. It announces that in the same way, and all members confirm it.
  */
 final class SenderHandOff {
-    private static final Logger LOG = OneLineLogger.of(SenderHandOff.class);
-
-    /** Longer than the replacement of a dead connection. It bounds how long one recipient can hold up other shards. */
-    private static final Duration MAX_WAIT = HandOffDeadlines.DEFAULT.movedSender();
-
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+    private static final Comparator<ShardRouter> BY_NAME =
+            Comparator.comparing(ShardRouter::typeName).thenComparing(ShardRouter::shard);
 
     private final ShardingNode node;
     private final AtomicInteger unfinishedCount = new AtomicInteger();
 
     /** The markers whose echo is awaited, by the number that each has in place of an ownership epoch. */
-    private final Map<Long, CompletableFuture<Boolean>> echoes = new ConcurrentHashMap<>();
+    private final Map<Long, Echo> echoes = new ConcurrentSkipListMap<>();
 
-    /** The timeout of each wait that a former owner has announced to this node. */
-    private final Map<Wait, CompletableFuture<Boolean>> waits = new ConcurrentHashMap<>();
+    /** The routers that observe each wait which another node has announced, with the latest timeout of each. */
+    @GuardedBy("this")
+    private final Map<Wait, Map<ShardRouter, CompletableFuture<Boolean>>> waits = new LinkedHashMap<>();
 
-    /** The wait of a shard for the requests from one of its ownership epochs on another node. */
-    record Wait(ShardRouter source, NodeId formerOwner, long epoch) {}
+    private record Echo(NodeId from, CompletableFuture<Boolean> arrival, boolean endsWithMember) {}
 
-    /**
-     * A shard that has stopped on this node, and whose last requests may not have arrived yet.
-     *
-     * @param earlierWaits the waits from the shard's move to this node, which may still delay some of its requests
-     */
-    private record Departure(ShardRouter source, long epoch, Set<NodeId> nextOwners, Set<Wait> earlierWaits) {
-        @Nullable
-        NodeId locateSettledOwner(ShardRouter recipient) {
-            return recipient.hasAnyWait(earlierWaits) ? null : recipient.locateSettledOwner();
+    /** The requests that this node still has to deliver after one of its shards has stopped. */
+    private final class Departure {
+        private final ShardRouter stopped;
+        private final Wait wait;
+        private final Set<NodeId> waitingMembers;
+
+        @GuardedBy("this")
+        private final Set<ShardRouter> undelivered = new TreeSet<>(BY_NAME);
+
+        Departure(ShardRouter stopped, Wait wait, Collection<ShardRouter> recipients) {
+            this.stopped = stopped;
+            this.wait = wait;
+            this.waitingMembers = new TreeSet<>(node.gracefulLeave().membersThatTakeWork());
+            undelivered.addAll(recipients);
+        }
+
+        /** Returns a future that completes when some of the members have begun to wait, or are silent. */
+        CompletableFuture<?> announce(Predicate<NodeId> mustConfirm) {
+            unfinishedCount.incrementAndGet();
+            renew();
+            return allOf(waitingMembers.stream()
+                    .filter(mustConfirm)
+                    .map(member -> sendMarker(
+                            member,
+                            0,
+                            stopped,
+                            node.cluster().newTimeout(node.deadlines().movedSender())))
+                    .toList());
+        }
+
+        private synchronized void renew() {
+            if (!undelivered.isEmpty()) {
+                report(undelivered, false);
+                node.cluster().schedule(node.deadlines().movedSender().dividedBy(2), this::renew);
+            }
+        }
+
+        /** Ends the wait for these recipients once their owner has dispatched all that has been sent to them. */
+        void confirmArrival(@Nullable NodeId owner, List<ShardRouter> routers) {
+            List<CompletableFuture<?>> arrivals = new ArrayList<>();
+            if (owner != null && !owner.equals(node.self())) {
+                // A marker can pass only those requests to other shards that are still queued.
+                for (ShardRouter router : node.streamsTo(owner).queuedCount() == 0 ? routers.subList(0, 1) : routers) {
+                    for (int stream = 0; stream < OutboundStreams.PER_NODE; stream++) {
+                        arrivals.add(sendMarker(owner, stream, router, new CompletableFuture<>()));
+                    }
+                }
+            }
+            CompletableFuture<?> unused = allOf(arrivals).thenRun(() -> {
+                if (owner == null
+                        || node.members().contains(owner)
+                        || !node.cluster().isMember()) {
+                    onDelivered(routers);
+                } else { // The streams to a removed owner return their unsent requests, which then go to the next.
+                    node.cluster().schedule(node.deadlines().repeat(), () -> routers.forEach(this::confirmAgain));
+                }
+            });
+        }
+
+        private void confirmAgain(ShardRouter router) {
+            router.whenSettled(List.of(), owner -> confirmArrival(owner, List.of(router)));
+        }
+
+        private synchronized void onDelivered(List<ShardRouter> routers) {
+            routers.forEach(undelivered::remove);
+            report(routers, true);
+            if (undelivered.isEmpty()) {
+                unfinishedCount.decrementAndGet();
+            }
+        }
+
+        private void report(Collection<ShardRouter> recipients, boolean isOver) {
+            Source source = wait.source() == null ? new Source("", 0) : wait.source();
+            recipients.stream()
+                    .collect(Collectors.groupingBy(
+                            ShardRouter::typeName,
+                            TreeMap::new,
+                            Collectors.mapping(router -> router.shard().number(), Collectors.toList())))
+                    .forEach((typeName, shards) -> {
+                        StreamItem item = new StreamItem.AwaitSender(
+                                source.typeName(), source.shard(), wait.epoch(), typeName, shards, isOver);
+                        waitingMembers.forEach(member -> node.streamsTo(member).send(0, item));
+                    });
         }
     }
 
@@ -69,64 +145,55 @@ final class SenderHandOff {
     /**
      * Called when the last entity of a shard has stopped on this node.
      *
+     * @param hasOrphans whether this node forwards requests to the shard for entities that have left their nodes
      * @return completes when the shard may start on another node
      */
-    CompletableFuture<?> onEntitiesStopped(ShardRouter source, long epoch) {
-        List<ShardRouter> recipients = source.takeRecipients();
-        if (recipients.isEmpty() || !node.hasLease() || !node.gracefulLeave().mayStartElsewhere(source.typeName())) {
+    CompletableFuture<?> onEntitiesStopped(ShardRouter stopped, long epoch, boolean hasOrphans) {
+        List<ShardRouter> recipients = stopped.takeRecipients();
+        if (!node.cluster().isMember() || !node.gracefulLeave().mayStartElsewhere(stopped.typeName())) {
             return CompletableFuture.allOf();
         }
-        Set<NodeId> nextOwners = node.gracefulLeave().membersThatTakeWork();
-        nextOwners.removeIf(member -> !node.mayHost(member, source.typeName()));
-        Set<Wait> earlierWaits =
-                waits.keySet().stream().filter(wait -> wait.source() == source).collect(Collectors.toSet());
-        Departure departure = new Departure(source, epoch, nextOwners, earlierWaits);
-        recipients.removeIf(router -> !canDeliverTo(router) || isDelivered(departure.locateSettledOwner(router)));
+        CompletableFuture<?> ofSenders = departAsSender(stopped, epoch, recipients);
+        if (!hasOrphans) {
+            return ofSenders;
+        }
+        stopped.onForwardingStarted();
+        Departure forwarding = new Departure(stopped, new Wait(null, node.self(), epoch), List.of(stopped));
+        CompletableFuture<?> ofForwarding = forwarding.announce(member -> true);
+        stopped.whenSettled(List.of(), owner -> forwarding.confirmArrival(owner, List.of(stopped)));
+        return CompletableFuture.allOf(ofSenders, ofForwarding);
+    }
+
+    /** The next owner may have joined too late to hear of the waits that this node observes, so it inherits them. */
+    private CompletableFuture<?> departAsSender(ShardRouter stopped, long epoch, List<ShardRouter> used) {
+        Source source = stopped.asSource();
+        Map<Wait, List<ShardRouter>> earlier = findWaits(wait -> wait.source() == null || source.equals(wait.source()));
+        Set<ShardRouter> recipients = new TreeSet<>(BY_NAME);
+        recipients.addAll(used);
+        earlier.values().forEach(recipients::addAll);
+        recipients.removeIf(router -> !node.gracefulLeave().canDeliverTo(router.region())
+                || isDelivered(router.settledOwner(earlier.keySet())));
         if (recipients.isEmpty()) {
             return CompletableFuture.allOf();
         }
-        unfinishedCount.incrementAndGet();
-        announce(departure, recipients, false);
-        List<CompletableFuture<?>> confirmations = new ArrayList<>();
-        nextOwners.forEach(member -> confirmations.add(sendMarker(member, 0, source)));
-        CompletableFuture<Boolean> delivered = node.cluster().newTimeout(MAX_WAIT);
-        CompletableFuture<?> unused = delivered.thenAccept(isInTime -> {
-            if (!isInTime) {
-                LOG.warn(
-                        "[{}] has moved shard [{}], but the last requests of its entities have not been delivered within {} s, so later ones may overtake them. Check the network and their recipients",
-                        source.typeName(),
-                        source.shard(),
-                        MAX_WAIT.toSeconds());
+        Departure departure = new Departure(stopped, new Wait(source, node.self(), epoch), recipients);
+        CompletableFuture<?> announced = departure.announce(member -> node.mayHost(member, stopped.typeName()));
+        Map<NodeId, List<ShardRouter>> byOwner = new TreeMap<>();
+        for (ShardRouter router : recipients) {
+            NodeId settled = router.settledOwner(earlier.keySet());
+            if (settled == null) {
+                router.whenSettled(earlier.keySet(), owner -> departure.confirmArrival(owner, List.of(router)));
+            } else {
+                byOwner.computeIfAbsent(settled, first -> new ArrayList<>()).add(router);
             }
-            unfinishedCount.decrementAndGet();
-        });
-        pollRoutes(departure, recipients, new ArrayList<>(), delivered);
-        return allOf(confirmations);
+        }
+        byOwner.forEach(departure::confirmArrival);
+        return announced;
     }
 
-    /** Begins or ends the next owners' wait for these recipients. */
-    private void announce(Departure departure, List<ShardRouter> recipients, boolean isOver) {
-        ShardRouter source = departure.source();
-        recipients.stream()
-                .collect(Collectors.groupingBy(
-                        ShardRouter::typeName,
-                        Collectors.mapping(router -> router.shard().number(), Collectors.toList())))
-                .forEach((typeName, shards) -> {
-                    StreamItem item = new StreamItem.AwaitSender(
-                            source.typeName(), source.shard().number(), departure.epoch(), typeName, shards, isOver);
-                    departure
-                            .nextOwners()
-                            .forEach(member -> node.streamsTo(member).send(0, item));
-                });
-    }
-
-    /** Returns whether a next owner is still waiting for this node. */
+    /** Returns whether another member is still waiting for this node. */
     boolean isAwaited() {
         return unfinishedCount.get() > 0;
-    }
-
-    private boolean canDeliverTo(ShardRouter router) {
-        return node.hasLease() && node.gracefulLeave().canDeliverTo(router.region());
     }
 
     private boolean isDelivered(@Nullable NodeId owner) {
@@ -134,54 +201,20 @@ final class SenderHandOff {
                 && (owner.equals(node.self()) || node.streamsTo(owner).isDelivered());
     }
 
-    /** Sends markers behind the requests to each recipient as soon as its route is open. */
-    private void pollRoutes(
-            Departure departure,
-            List<ShardRouter> recipients,
-            List<CompletableFuture<?>> reports,
-            CompletableFuture<Boolean> delivered) {
-        List<ShardRouter> closed = new ArrayList<>();
-        List<ShardRouter> settled = new ArrayList<>();
-        Map<NodeId, List<ShardRouter>> open = new HashMap<>();
-        for (ShardRouter router : recipients) {
-            NodeId owner = departure.locateSettledOwner(router);
-            (owner == null && canDeliverTo(router) ? closed : settled).add(router);
-            if (owner != null && !owner.equals(node.self())) {
-                open.computeIfAbsent(owner, first -> new ArrayList<>()).add(router);
-            }
-        }
-        List<CompletableFuture<?>> arrivals = new ArrayList<>();
-        open.forEach((owner, routers) -> {
-            // A marker can pass only those requests to other shards that are still queued.
-            for (ShardRouter router : node.streamsTo(owner).queuedCount() == 0 ? routers.subList(0, 1) : routers) {
-                for (int stream = 0; stream < OutboundStreams.PER_NODE; stream++) {
-                    arrivals.add(sendMarker(owner, stream, router));
-                }
-            }
-        });
-        if (!settled.isEmpty()) {
-            reports.add(allOf(arrivals).thenRun(() -> announce(departure, settled, true)));
-        }
-        if (closed.isEmpty()) {
-            CompletableFuture<?> unused = allOf(reports).thenRun(() -> delivered.complete(true));
-        } else if (!delivered.isDone()) {
-            node.asks()
-                    .schedule(
-                            POLL_INTERVAL.toNanos(), () -> pollRoutes(departure, closed, reports, delivered), () -> {});
-        }
-    }
-
-    /** The result completes when the receiver has dispatched what precedes the marker, or after a timeout. */
-    private CompletableFuture<?> sendMarker(NodeId receiver, int stream, ShardRouter router) {
+    /** Completes {@code arrival} when the receiver has dispatched what precedes the marker, or has been removed. */
+    private CompletableFuture<?> sendMarker(
+            NodeId receiver, int stream, ShardRouter router, CompletableFuture<Boolean> arrival) {
         long number = node.nextEpoch();
-        CompletableFuture<Boolean> echo = node.cluster().newTimeout(MAX_WAIT);
-        echoes.put(number, echo);
+        echoes.put(number, new Echo(receiver, arrival, true));
         node.streamsTo(receiver)
                 .send(
                         stream,
                         new StreamItem.HandBackMarker(
                                 router.typeName(), router.shard().number(), number, false));
-        return echo.thenRun(() -> echoes.remove(number));
+        if (!node.members().contains(receiver)) {
+            arrival.complete(false);
+        }
+        return arrival.thenRun(() -> echoes.remove(number));
     }
 
     /** Runs an action once a member has dispatched the statuses that this leaving node has sent to it. */
@@ -189,46 +222,89 @@ final class SenderHandOff {
         long number = node.nextEpoch();
         CompletableFuture<Boolean> echo = new CompletableFuture<>();
         CompletableFuture<?> unused = echo.thenRun(action);
-        echoes.put(number, echo);
+        echoes.put(number, new Echo(receiver, echo, false));
         node.streamsTo(receiver).send(0, new StreamItem.HandBackMarker(GracefulLeave.PHASE, 0, number, false));
     }
 
     void onMarkerEchoed(long number) {
-        CompletableFuture<Boolean> echo = echoes.get(number);
+        Echo echo = echoes.get(number);
         if (echo != null) {
-            echo.complete(true);
+            echo.arrival().complete(true);
         }
     }
 
     void onAwaitSender(NodeId from, StreamItem.AwaitSender item) {
-        EntityRegion senders = node.gateway(item.entityType());
         EntityRegion receivers = node.gateway(item.recipientType());
-        if (senders == null
-                || receivers == null
-                || item.shard() >= senders.routers().size()) {
+        if (receivers == null) {
             return;
         }
-        Wait wait = new Wait(senders.routers().get(item.shard()), from, item.epoch());
+        Source source = item.entityType().isEmpty() ? null : new Source(item.entityType(), item.shard());
+        Wait wait = new Wait(source, from, item.epoch());
         List<ShardRouter> recipients = item.recipientShards().stream()
                 .filter(shard -> shard < receivers.routers().size())
                 .map(receivers.routers()::get)
                 .toList();
-        Runnable end = () -> recipients.forEach(router -> router.endWait(wait));
+        EntityRegion senders = node.gateway(item.entityType());
         if (item.isOver()) {
-            end.run();
+            end(wait, recipients);
+        } else if (source == null) {
+            begin(wait, RequestDelivery.NO_STAY, recipients);
+        } else if (senders != null && source.shard() < senders.routers().size()) {
+            begin(wait, senders.routers().get(source.shard()).currentOrNextStay(), recipients);
+        }
+    }
+
+    private synchronized void begin(Wait wait, int firstStay, List<ShardRouter> recipients) {
+        CompletableFuture<Boolean> expiry =
+                node.cluster().newTimeout(node.deadlines().movedSender());
+        for (ShardRouter router : recipients) {
+            if (waits.computeIfAbsent(wait, first -> new LinkedHashMap<>()).put(router, expiry) == null) {
+                router.beginWait(wait, firstStay);
+            }
+        }
+        CompletableFuture<?> unused = expiry.thenRun(() -> expire(wait, expiry));
+    }
+
+    private synchronized void expire(Wait wait, CompletableFuture<Boolean> expiry) {
+        Map<ShardRouter, CompletableFuture<Boolean>> expiries = waits.getOrDefault(wait, Map.of());
+        end(
+                wait,
+                expiries.keySet().stream()
+                        .filter(router -> expiries.get(router) == expiry)
+                        .toList());
+    }
+
+    private synchronized void end(Wait wait, List<ShardRouter> recipients) {
+        Map<ShardRouter, CompletableFuture<Boolean>> observers = waits.get(wait);
+        if (observers == null) {
             return;
         }
-        recipients.forEach(router -> router.beginWait(wait));
-        CompletableFuture<Boolean> expiry =
-                waits.computeIfAbsent(wait, first -> node.cluster().newTimeout(MAX_WAIT));
-        CompletableFuture<?> unused = expiry.thenRun(end).thenRun(() -> waits.remove(wait));
+        for (ShardRouter router : recipients) {
+            if (observers.remove(router) != null) {
+                router.endWait(wait);
+            }
+        }
+        if (observers.isEmpty()) {
+            waits.remove(wait);
+        }
+    }
+
+    private synchronized Map<Wait, List<ShardRouter>> findWaits(Predicate<Wait> condition) {
+        Map<Wait, List<ShardRouter>> found = new LinkedHashMap<>();
+        waits.forEach((wait, observers) -> {
+            if (condition.test(wait)) {
+                found.put(wait, List.copyOf(observers.keySet()));
+            }
+        });
+        return found;
     }
 
     void onMemberRemoved(NodeId removed) {
-        waits.entrySet().stream()
-                .filter(wait -> wait.getKey().formerOwner().equals(removed))
-                .sorted(Comparator.comparingLong(wait -> wait.getKey().epoch()))
-                .forEach(wait -> wait.getValue().complete(false));
+        findWaits(wait -> wait.formerOwner().equals(removed)).forEach(this::end);
+        echoes.values().stream()
+                .filter(echo -> echo.endsWithMember() && echo.from().equals(removed))
+                .toList()
+                .forEach(echo -> echo.arrival().complete(false));
     }
 
     private static CompletableFuture<?> allOf(Collection<? extends CompletableFuture<?>> futures) {

@@ -14,6 +14,7 @@ import dev.muster.sharding.cluster.routing.ControlMessage.LocateShard;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
+import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.core.shard.OverdueWork;
@@ -21,7 +22,9 @@ import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.AbstractActorWithTimers;
@@ -41,10 +44,6 @@ import org.slf4j.Logger;
 final class ShardOwnerActor extends AbstractActorWithTimers implements OwnershipOutput.Handler, ShardStopper.Owner {
     private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
     private static final Duration TICK = Duration.ofMillis(5);
-    private static final HandOffDeadlines DEADLINES = HandOffDeadlines.DEFAULT;
-
-    private static final OwnershipEpoch.Timeouts HAND_OFF_TIMEOUTS = new OwnershipEpoch.Timeouts(
-            DEADLINES.prepare().toNanos(), DEADLINES.senders().toNanos());
 
     private final ShardRouter router;
     private final ShardingNode node;
@@ -61,6 +60,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     /** Null until the entities' time for their queues is over. */
     private @Nullable QueueHandBack handBack;
+
+    /** What each sender has reported with its latest flush. */
+    private final Map<NodeId, List<Integer>> presentStays = new HashMap<>();
 
     private final ShardStopper stopper;
     private Service service = Service.NOBODY;
@@ -79,7 +81,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     record Prepare(NodeId requester, long round, ActorRef replyTo) implements NoSerializationVerificationNeeded {}
 
     /** Reports that a node's flush marker has arrived on one stream. */
-    record StreamFlushed(NodeId from, int stream, long round) implements NoSerializationVerificationNeeded {}
+    record StreamFlushed(NodeId from, int stream, StreamItem.FlushMarker marker)
+            implements NoSerializationVerificationNeeded {}
 
     /** Reports that a sender has received the requests that were handed back to it on one stream. */
     record HandBackConfirmed(NodeId from, int stream) implements NoSerializationVerificationNeeded {}
@@ -117,12 +120,18 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         this.router = region.router(ShardId.parse(getSelf().path().name()));
         this.node = region.node();
         this.typeName = region.typeContext().typeName();
-        this.ownership = new OwnershipEpoch(node.self(), node.nextEpoch(), OutboundStreams.PER_NODE, HAND_OFF_TIMEOUTS);
-        this.host = new ShardHost(region.entities(), ownership.epoch(), getSelf());
+        HandOffDeadlines deadlines = node.deadlines();
+        this.ownership = new OwnershipEpoch(
+                node.self(),
+                node.nextEpoch(),
+                OutboundStreams.PER_NODE,
+                new OwnershipEpoch.Timeouts(
+                        deadlines.prepare().toNanos(), deadlines.senders().toNanos()));
+        this.host = new ShardHost(region.entities(), deadlines, ownership.epoch(), getSelf());
         this.storageActors = new ShardStorageActors(
                 getContext(), getTimers(), region.protocol(), router.shard().number(), host);
 
-        this.stopper = new ShardStopper(DEADLINES, host, this, router, node::nanoTime);
+        this.stopper = new ShardStopper(deadlines, host, this, router, node::nanoTime);
         host.sendWakeupCommandsTo(storageActors::sendWakeupCommand);
         OverdueWork.of(getContext().getSystem()).publish(host);
     }
@@ -159,7 +168,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                                 host,
                                 () -> node.gracefulLeave()
                                         .view()
-                                        .reopensShardsFor(typeName, locate.from(), node.self()));
+                                        .reopensShardsFor(
+                                                typeName, locate.from(), node.self(), router.awaitsSenders()));
         if (isServed && service == Service.NOBODY) {
             host.serveOnlyRequests();
             open(Service.LEAVERS);
@@ -207,10 +217,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .match(GateOpened.class, opened -> startHosting())
                 .match(LeaseGranted.class, leaseGranted -> applyOutputs(ownership.onLeaseGranted()))
                 .match(Prepare.class, this::prepareHandOff)
-                .match(
-                        StreamFlushed.class,
-                        streamFlushed -> applyOutputs(ownership.onFlushed(
-                                streamFlushed.from(), streamFlushed.stream(), streamFlushed.round(), node.nanoTime())))
+                .match(StreamFlushed.class, this::onStreamFlushed)
                 .match(MemberRemoved.class, removed -> onMemberRemoved(removed.node()))
                 .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(node.nanoTime())))
                 .matchEquals(Signal.REPEAT, repeat -> applyOutputs(ownership.requestDrains()))
@@ -253,7 +260,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     @Override
     public Predicate<RequestDelivery> handBackExcept(SiblingWaits waits) {
         if (handBack == null) {
-            handBack = new QueueHandBack(router, ownership.epoch());
+            router.beginOwnHandBack();
+            handBack = new QueueHandBack(router, ownership.epoch(), presentStays);
         }
         return handBack.except(waits);
     }
@@ -265,7 +273,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         }
         ActorRef self = getSelf();
         CompletableFuture<Void> unused = node.senderHandOff()
-                .onEntitiesStopped(router, ownership.epoch())
+                .onEntitiesStopped(router, ownership.epoch(), handBack != null && handBack.hasOrphans())
                 .thenRun(() -> self.tell(Signal.NEXT_OWNERS_WAITING, ActorRef.noSender()));
     }
 
@@ -294,6 +302,14 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                     handBack.unconfirmedSenders());
         }
         getContext().stop(getSelf());
+    }
+
+    private void onStreamFlushed(StreamFlushed flushed) {
+        if (flushed.stream() == 0) {
+            presentStays.put(flushed.from(), flushed.marker().presentStays());
+        }
+        applyOutputs(ownership.onFlushed(
+                flushed.from(), flushed.stream(), flushed.marker().round(), node.nanoTime()));
     }
 
     private void onHandBackConfirmed(HandBackConfirmed confirmation) {
@@ -373,7 +389,9 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         List<NodeId> unflushed = ownership.unflushedSenders();
         router.setUnflushedSenders(unflushed);
         if (!unflushed.isEmpty() && !getTimers().isTimerActive(Signal.REPEAT)) {
-            getTimers().startSingleTimer(Signal.REPEAT, Signal.REPEAT, DEADLINES.repeat());
+            getTimers()
+                    .startSingleTimer(
+                            Signal.REPEAT, Signal.REPEAT, node.deadlines().repeat());
         }
     }
 }

@@ -8,7 +8,9 @@ import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.ShardView;
 import dev.muster.sharding.UnansweredMessages;
 import dev.muster.sharding.cluster.handoff.HeldMessages;
+import dev.muster.sharding.cluster.handoff.RouteOrder;
 import dev.muster.sharding.cluster.handoff.RouteOutput;
+import dev.muster.sharding.cluster.handoff.SenderWaits;
 import dev.muster.sharding.cluster.handoff.ShardRoute;
 import dev.muster.sharding.cluster.handoff.ShardStopper;
 import dev.muster.sharding.cluster.placement.ShardId;
@@ -22,6 +24,7 @@ import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.SiblingWaits;
 import dev.muster.sharding.core.shard.ShardHost;
+import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.observation.EntityStep;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -32,15 +35,12 @@ import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +52,8 @@ import org.jspecify.annotations.Nullable;
  * enqueued there. A thread that changes either field waits for a grace period, after which no sender can still be using
  * the old value.
  *
- * <p>This object's lock guards the {@link ShardRoute} and the held messages. User code never runs under the lock or
+ * <p>The {@link ShardRoute}, the {@link RouteOrder} and the {@link SenderWaits} decide what is held. This object's lock
+ * guards them and the held messages. User code never runs under the lock or
  * inside the gate.
  */
 final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, ShardStopper.Siblings {
@@ -68,8 +69,22 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     /** The routers through which the shard's entities have sent asks and tells on this node. */
     private final Set<ShardRouter> recipients = ConcurrentHashMap.newKeySet();
 
-    /** The waits that delay the requests of some shards to this one. Replaced under the lock. */
-    private volatile Set<SenderHandOff.Wait> waits = Set.of();
+    /** The routers that have this one among their recipients. */
+    private final Set<ShardRouter> senders = ConcurrentHashMap.newKeySet();
+
+    /** The {@link RequestDelivery#senderStay} of the shard's entities, until the last of them has stopped. */
+    private volatile int stay = RequestDelivery.NO_STAY;
+
+    /** Replaced under the lock. */
+    private volatile SenderWaits waits = SenderWaits.NONE;
+
+    @GuardedBy("this")
+    private final RouteOrder order;
+
+    @GuardedBy("this")
+    private final List<Watcher> watchers = new ArrayList<>(0);
+
+    private record Watcher(Collection<SenderWaits.Wait> earlierWaits, Consumer<@Nullable NodeId> action) {}
 
     private final Target holdTarget = this::hold;
     private final Target localTarget = this::deliverLocally;
@@ -94,13 +109,9 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     @GuardedBy("this")
     private @Nullable ShardHost notifiedHost;
 
-    /** The target that the route was last opened to, even if it has been closed since. */
+    /** The streams to the other node that the route was last opened to. They outlive that node's membership. */
     @GuardedBy("this")
-    private @Nullable Target lastOpened;
-
-    /** Whether flush markers follow the last request to that target. */
-    @GuardedBy("this")
-    private boolean isLastFlushed;
+    private @Nullable OutboundStreams lastStreams;
 
     private volatile long handOffStartNanos = NO_HAND_OFF;
     private volatile List<NodeId> unflushedSenders = List.of();
@@ -110,7 +121,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     private interface Target {
         /** Returns null if the message was accepted, and otherwise the reason for rejecting it. */
         @Nullable
-        String deliver(RequestDelivery delivery, boolean mayOverdraw);
+        String deliver(RequestDelivery delivery, boolean isAccepted);
 
         /**
          * Delivers a previously held message. It must not be rejected, because its sender already considers it sent.
@@ -126,14 +137,12 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     private record RemoteTarget(ShardRouter router, OutboundStreams streams, NodeId owner, long epoch)
             implements Target {
         @Override
-        public @Nullable String deliver(RequestDelivery delivery, boolean mayOverdraw) {
-            return streams.offer(
-                            router.shard.number(),
-                            epoch,
-                            delivery,
-                            mayOverdraw && router.leave.view().isLeaving())
-                    ? null
-                    : "too many messages are queued for " + owner.address();
+        public @Nullable String deliver(RequestDelivery delivery, boolean isAccepted) {
+            return streams.offer(router.shard.number(), epoch, delivery, isAccepted) ? null : describeFullQueue();
+        }
+
+        String describeFullQueue() {
+            return "too many messages are queued for " + owner.address();
         }
 
         @Override
@@ -146,6 +155,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         this.region = region;
         this.leave = region.node().gracefulLeave();
         this.shard = shard;
+        this.order = new RouteOrder(region.node().self());
         this.heldMessages = region.newHeldMessages();
     }
 
@@ -164,11 +174,34 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     }
 
     @Override
-    public void addSender(EntityName sender) {
+    public int addSender(EntityName sender) {
         ShardRouter source = routerOf(sender);
-        if (source != null) {
-            source.recipients.add(this);
+        if (source == null) {
+            return RequestDelivery.NO_STAY;
         }
+        if (source.recipients.add(this)) {
+            senders.add(source);
+        }
+        return source.stay;
+    }
+
+    /** Returns the stays that have sent requests to this shard, and have not ended. */
+    List<Integer> presentStays() {
+        return senders.stream().map(source -> source.stay).sorted().toList();
+    }
+
+    /** Returns the stay of the shard's entities, or if they are not here, a number that no later stay is below. */
+    int currentOrNextStay() {
+        int current = stay;
+        return current == RequestDelivery.NO_STAY ? stayOf(region.node().nextEpoch()) : current;
+    }
+
+    private static int stayOf(long epoch) {
+        return (int) (epoch % (RequestDelivery.ENDED_STAY - 1)) + 1;
+    }
+
+    SenderWaits.Source asSource() {
+        return new SenderWaits.Source(typeName(), shard.number());
     }
 
     private @Nullable ShardRouter routerOf(EntityName entity) {
@@ -176,18 +209,14 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         return ofType == null ? null : ofType.router(entity.id());
     }
 
-    /** Starts holding this node's requests from the entities of the wait's source shard, which may move here. */
-    synchronized void beginWait(SenderHandOff.Wait wait) {
-        waits = Stream.concat(waits.stream(), Stream.of(wait)).collect(Collectors.toUnmodifiableSet());
+    /** Starts holding the requests that could overtake those which another node still has. */
+    synchronized void beginWait(SenderWaits.Wait wait, int firstStay) {
+        waits = order.honors(wait) ? waits.with(wait, firstStay) : waits;
     }
 
     /** Releases those requests. The wait is removed last, so that a concurrent sender cannot overtake them. */
-    synchronized void endWait(SenderHandOff.Wait wait) {
-        if (!waits.contains(wait)) {
-            return;
-        }
-        Set<SenderHandOff.Wait> others =
-                waits.stream().filter(other -> !other.equals(wait)).collect(Collectors.toUnmodifiableSet());
+    synchronized void endWait(SenderWaits.Wait wait) {
+        SenderWaits others = waits.without(wait);
         int heldBefore = heldMessages.size();
         heldMessages.endDelayUnless(delivery -> isDelayed(delivery, others));
         if (target != holdTarget) {
@@ -196,40 +225,69 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
             reportSiblingAsk();
             onHeld(heldBefore == 0);
         }
+        boolean mayOpenNow = waits.awaitsForwarder() && !others.awaitsForwarder();
         waits = others;
+        updateRoute(() -> mayOpenNow ? route.onWaitEnded(nanoTime()) : List.of());
     }
 
-    boolean hasAnyWait(Set<SenderHandOff.Wait> candidates) {
-        return !Collections.disjoint(waits, candidates);
+    boolean awaitsSenders() {
+        return !waits.isEmpty();
     }
 
-    private boolean isDelayed(RequestDelivery delivery, Set<SenderHandOff.Wait> current) {
+    synchronized void beginOwnHandBack() {
+        heldMessages.beginOwnHandBack();
+    }
+
+    synchronized void onForwardingStarted() {
+        order.onForwardingStarted();
+    }
+
+    private boolean isDelayed(RequestDelivery delivery, SenderWaits current) {
         EntityName sender = delivery.sender();
-        if (sender == null || current.isEmpty()) {
-            return false;
-        }
-        ShardRouter source = routerOf(sender);
-        return current.stream().anyMatch(wait -> wait.source() == source);
+        ShardRouter source = sender == null || current.isEmpty() ? null : routerOf(sender);
+        return source != null && current.delays(source.asSource(), delivery.senderStay());
     }
 
-    /** Returns and forgets the routers that the shard's entities have used. They must all have stopped. */
+    /** Ends the stay of the shard's entities, which must all have stopped, and returns the routers that they have used. */
     List<ShardRouter> takeRecipients() {
+        stay = RequestDelivery.NO_STAY;
         List<ShardRouter> taken = new ArrayList<>(recipients);
         recipients.clear();
-        taken.sort(Comparator.comparing(ShardRouter::typeName).thenComparing(ShardRouter::shard));
+        taken.forEach(recipient -> recipient.senders.remove(this));
         return taken;
     }
 
+    /** Returns the owner, unless requests are held, may be about to be handed back, or wait for one of these waits. */
+    synchronized @Nullable NodeId settledOwner(Collection<SenderWaits.Wait> earlierWaits) {
+        return handOffStartNanos == NO_HAND_OFF && !waits.containsAny(earlierWaits) ? owner() : null;
+    }
+
     /**
-     * Returns the owner if no request is held or about to be handed back. Otherwise it returns null, and keeps looking
-     * for the owner.
+     * Locates the shard, and passes its {@link #settledOwner} to an action, or null if it can get none. The action runs
+     * under the lock, so what it sends to the owner directly follows the requests that were held.
      */
-    synchronized @Nullable NodeId locateSettledOwner() {
-        if (target == holdTarget) {
-            applyOutputs(route.onMessageHeld(nanoTime()));
-            applyOutputs(route.tick(nanoTime()));
+    synchronized void whenSettled(Collection<SenderWaits.Wait> earlierWaits, Consumer<@Nullable NodeId> action) {
+        watchers.add(new Watcher(earlierWaits, action));
+        region.addRouteWatchers(1);
+        notifyWatchers();
+    }
+
+    @GuardedBy("this")
+    private void notifyWatchers() {
+        if (watchers.isEmpty()) {
+            return;
         }
-        return handOffStartNanos == NO_HAND_OFF ? owner() : null;
+        boolean canSettle = leave.canDeliverTo(region);
+        for (Watcher watcher : List.copyOf(watchers)) {
+            NodeId owner = settledOwner(watcher.earlierWaits());
+            if ((owner != null || !canSettle) && watchers.remove(watcher)) {
+                region.addRouteWatchers(-1);
+                watcher.action().accept(owner);
+            }
+        }
+        if (!watchers.isEmpty() && target == holdTarget) {
+            applyOutputs(route.onMessageHeld(nanoTime()));
+        }
     }
 
     private long nanoTime() {
@@ -253,12 +311,37 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     }
 
     @Override
+    public void requireRoomFromHandler(RequestDelivery tell, @Nullable Activation cachedActivation) {
+        Target current = isDelayed(tell, waits) ? holdTarget : target;
+        ShardHost localHost = current == localTarget ? host : null;
+        if (localHost != null) {
+            Activation activation = localHost.findOpenActivation(tell.entityId(), cachedActivation);
+            Admission admission = localHost.admit(tell, activation);
+            if (admission != Admission.ACCEPTED && !localHost.mayOverdraw(tell, activation)) {
+                throw new Overloaded(localHost.refuse(tell, admission));
+            }
+        } else if (current instanceof RemoteTarget remote) {
+            if (!remote.streams().admits(tell, leave.view().isLeaving())) {
+                throw new Overloaded(failAsOverloaded(tell, remote.describeFullQueue()));
+            }
+        } else if (!hasRoomToHold(tell)) {
+            region.entities().budget().recordRefusal(MemoryUse.UNSENT_REQUESTS);
+            throw new Overloaded(
+                    failAsOverloaded(tell, "its shard is moving, and held messages fill the memory budget"));
+        }
+    }
+
+    private synchronized boolean hasRoomToHold(RequestDelivery tell) {
+        return heldMessages.mayOverdraw(tell);
+    }
+
+    @Override
     public @Nullable Activation sendFromHandler(RequestDelivery delivery, @Nullable Activation cachedActivation) {
         return send(delivery, cachedActivation, delivery.replyTo().isOneWay());
     }
 
     private @Nullable Activation send(
-            RequestDelivery delivery, @Nullable Activation cachedActivation, boolean mayOverdraw) {
+            RequestDelivery delivery, @Nullable Activation cachedActivation, boolean isAccepted) {
         boolean isTell = delivery.replyTo().isOneWay();
         if (RequestObstacle.LOCAL_SHARD_WITHOUT_LEASE.letsWait(isTell)
                 && target == localTarget
@@ -277,16 +360,13 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         try {
             Target current = isDelayed(delivery, waits) ? holdTarget : target;
             localHost = current == localTarget ? host : null;
-            isAdmitted = leave.admits(delivery, mayOverdraw);
+            isAdmitted = leave.admits(delivery, isAccepted);
             if (isAdmitted && localHost == null) {
-                rejectionReason = current.deliver(delivery, mayOverdraw);
+                rejectionReason = current.deliver(delivery, isAccepted);
             } else if (isAdmitted && localHost != null) {
                 region.recordDelivery(delivery.entityId(), shard);
                 activation = localHost.findOpenActivation(delivery.entityId(), cachedActivation);
-                admission = localHost.admit(delivery, activation);
-                if (mayOverdraw && admission != Admission.ACCEPTED && localHost.mayOverdraw(delivery, activation)) {
-                    admission = Admission.ACCEPTED;
-                }
+                admission = isAccepted ? Admission.ACCEPTED : localHost.admit(delivery, activation);
                 if (admission == Admission.ACCEPTED) {
                     activation = localHost.deliver(delivery, activation);
                 }
@@ -387,9 +467,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     /** Holds a request that the shard's previous owner has not handled, ahead of those that were never sent. */
     synchronized void takeBack(NodeId formerOwner, long epoch, RequestDelivery delivery) {
         leave.onRequestTakenBack(delivery);
-        if (target instanceof RemoteTarget remote && remote.owner().equals(formerOwner) && remote.epoch() == epoch) {
-            applyOutputs(route.onShardReleased(formerOwner, epoch, nanoTime())); // Its drain request was lost.
-        }
+        applyOutputs(route.onHandedBack(formerOwner, epoch, nanoTime()));
         if (target != holdTarget) {
             region.asks().idempotentCalls().renewing(target::deliverHeld).accept(delivery);
             return;
@@ -411,9 +489,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     void onUnsentRequest(NodeId removed, long epoch, RequestDelivery delivery) {
         RequestObstacle obstacle;
         synchronized (this) {
-            obstacle = lastOpened instanceof RemoteTarget last && last.owner().equals(removed)
-                    ? RequestObstacle.OWNER_REMOVED
-                    : RequestObstacle.OVERTAKEN;
+            obstacle = order.obstacleOfUnsent(removed);
             if (obstacle.fateOf(delivery.isTell()) == RequestObstacle.Fate.MOVES) {
                 takeBack(removed, epoch, delivery);
                 return;
@@ -451,22 +527,17 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
                 && (localHost == null
                         || localHost.epoch() != located.epoch()
                         || (region.node().hasLostLease() && heldMessages.tellCount() > 0));
-        if (!isStale && !wouldOvertake(located.owner())) {
-            applyOutputs(route.onShardLocated(located.attempt(), located.owner(), located.epoch()));
+        if (isStale) {
+            return;
         }
-    }
-
-    @GuardedBy("this")
-    private boolean wouldOvertake(NodeId nextOwner) {
-        if (!(lastOpened instanceof RemoteTarget last)
-                || last.owner().equals(nextOwner)
-                || last.streams().queuedCount() == 0) {
-            return false;
+        OutboundStreams last = lastStreams;
+        applyOutputs(order.beforeOpening(located.owner(), former -> last != null && last.queuedCount() > 0));
+        if (order.mayOpen(
+                located.owner(),
+                waits,
+                former -> last != null && last.queuedCount() > 0 && last.hasUnsentFlush(typeName(), shard.number()))) {
+            updateRoute(() -> route.onShardLocated(located.attempt(), located.owner(), located.epoch()));
         }
-        if (!isLastFlushed) { // Its drain request was lost.
-            flushStreams(new RouteOutput.Flush(last.owner(), last.epoch(), 0));
-        }
-        return last.streams().hasUnsentFlush(typeName(), shard.number());
     }
 
     void onDrainRequest(DrainShard request) {
@@ -486,8 +557,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     void onFlushMarker(NodeId from, int stream, StreamItem.FlushMarker marker) {
         ShardHost current = host;
         if (current != null && current.epoch() == marker.epoch()) {
-            current.ownerActor()
-                    .tell(new ShardOwnerActor.StreamFlushed(from, stream, marker.round()), ActorRef.noSender());
+            current.ownerActor().tell(new ShardOwnerActor.StreamFlushed(from, stream, marker), ActorRef.noSender());
         }
     }
 
@@ -507,18 +577,22 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     /** Discards held messages whose asks have finished, and retries the locate request if it is due. */
     void tick(long nowNanos) {
         updateRoute(() -> {
-            if (heldMessages.isEmpty()) {
+            if (heldMessages.isEmpty() && watchers.isEmpty()) {
                 return List.of();
             }
             heldMessages.removeFinished();
-            return heldMessages.isEmpty() ? route.onHeldQueueEmptied() : route.tick(nowNanos);
+            return heldMessages.isEmpty() && watchers.isEmpty() ? route.onHeldQueueEmptied() : route.tick(nowNanos);
         });
     }
 
     /** Called when the shard starts on this node. */
     synchronized void attachHost(ShardHost started) {
         host = started;
-        if (deferredPrepare != null && nanoTime() - deferredSinceNanos < HandOffCoordinator.ROUND_TIMEOUT.toNanos()) {
+        stay = stayOf(started.epoch());
+        if (deferredPrepare != null
+                && nanoTime() - deferredSinceNanos
+                        < HandOffCoordinator.roundTimeout(region.node().deadlines())
+                                .toNanos()) {
             started.ownerActor().tell(deferredPrepare, ActorRef.noSender());
         }
         deferredPrepare = null;
@@ -665,7 +739,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
     }
 
     /** Starts timing a hand-off, or records that it was abandoned. */
-    void setHandOffInProgress(boolean isInProgress) {
+    synchronized void setHandOffInProgress(boolean isInProgress) {
         if (!isInProgress) {
             recordHandOffResult(EntityStep.Result.TIMEOUT);
         } else if (handOffStartNanos == NO_HAND_OFF) {
@@ -680,10 +754,12 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         recordHandOffResult(EntityStep.Result.SUCCESS);
     }
 
+    @GuardedBy("this")
     private void recordHandOffResult(EntityStep.Result result) {
         if (handOffStartNanos != NO_HAND_OFF) {
             region.observer().recordHandOff(result, nanoTime() - handOffStartNanos);
             handOffStartNanos = NO_HAND_OFF;
+            notifyWatchers();
         }
     }
 
@@ -715,8 +791,8 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
                 : new RemoteTarget(this, region.node().streamsTo(output.owner()), output.owner(), output.epoch());
         heldMessages.drainTo(next::deliverHeld);
         target = next;
-        lastOpened = next;
-        isLastFlushed = false;
+        lastStreams = next instanceof RemoteTarget remote ? remote.streams() : null;
+        order.onOpened(output);
     }
 
     @Override
@@ -729,27 +805,23 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
 
     @Override
     public synchronized void flushStreams(RouteOutput.Flush output) {
-        isLastFlushed |= lastOpened instanceof RemoteTarget last
-                && last.owner().equals(output.owner())
-                && last.epoch() == output.epoch();
-        String type = typeName();
+        order.onFlushed(output);
+        StreamItem.FlushMarker marker =
+                new StreamItem.FlushMarker(typeName(), shard.number(), output.epoch(), output.round(), presentStays());
         if (output.owner().equals(region.node().self())) {
-            onFlushMarker(
-                    output.owner(),
-                    0,
-                    new StreamItem.FlushMarker(type, shard.number(), output.epoch(), output.round()));
+            onFlushMarker(output.owner(), 0, marker);
         } else {
-            region.node().streamsTo(output.owner()).flush(type, shard.number(), output.epoch(), output.round());
+            region.node().streamsTo(output.owner()).flush(marker);
         }
     }
 
-    private @Nullable String hold(RequestDelivery delivery, boolean mayOverdraw) {
+    private @Nullable String hold(RequestDelivery delivery, boolean isAccepted) {
         synchronized (this) {
             boolean isDelayed = isDelayed(delivery, waits);
             if (target != holdTarget && !isDelayed) {
-                return target.deliver(delivery, mayOverdraw);
+                return target.deliver(delivery, isAccepted);
             }
-            if (!heldMessages.offer(delivery, mayOverdraw, isDelayed)) {
+            if (!heldMessages.offer(delivery, isAccepted, isDelayed)) {
                 if (isDelayed) {
                     return "the sender has just moved, and its held messages fill their share of the memory budget";
                 }
@@ -773,10 +845,10 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
      * If the shard has stopped on this node, the message is held until the shard has been started again, here or
      * elsewhere.
      */
-    private @Nullable String deliverLocally(RequestDelivery delivery, boolean mayOverdraw) {
+    private @Nullable String deliverLocally(RequestDelivery delivery, boolean isAccepted) {
         ShardHost localHost = host;
         if (localHost == null) {
-            return hold(delivery, mayOverdraw);
+            return hold(delivery, isAccepted);
         }
         region.recordDelivery(delivery.entityId(), shard);
         localHost.deliver(delivery);
@@ -785,6 +857,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
 
     private synchronized void updateRoute(Supplier<List<RouteOutput>> input) {
         applyOutputs(input.get());
+        notifyWatchers();
     }
 
     private void applyOutputs(List<RouteOutput> outputs) {

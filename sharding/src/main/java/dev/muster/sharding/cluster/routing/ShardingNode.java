@@ -22,6 +22,7 @@ import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.cluster.transport.TransportHandler;
 import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.observation.Observers;
 import dev.muster.sharding.foundation.request.Admission;
@@ -90,13 +91,20 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     private final Set<String> typesWithOtherKey = ConcurrentHashMap.newKeySet();
     private final Observers observers;
     private final AtomicLong lastEpoch = new AtomicLong();
+    private final HandOffDeadlines deadlines;
     private final ShardBalancing balancing;
     private final SenderHandOff senderHandOff;
     private final ActorRef controlActor;
     private final GracefulLeave gracefulLeave;
     private final RunningShards runningShards = new RunningShards();
 
-    ShardingNode(ExtendedActorSystem system, ClusterAccess cluster, StreamTransport transport, AskRegistry asks) {
+    ShardingNode(
+            ExtendedActorSystem system,
+            ClusterAccess cluster,
+            StreamTransport transport,
+            AskRegistry asks,
+            HandOffDeadlines deadlines) {
+        this.deadlines = deadlines;
         this.system = system;
         this.cluster = cluster;
         Config config = system.settings().config();
@@ -111,7 +119,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         this.counters = ShardingStats.of(system);
         this.transport = transport;
         this.asks = asks;
-        this.balancing = new ShardBalancing(config, this::requestLoadReport, this::couldUseGroupCommit);
+        this.balancing = new ShardBalancing(config, deadlines, this::requestLoadReport, this::couldUseGroupCommit);
         this.gracefulLeave = new GracefulLeave(this);
         this.senderHandOff = new SenderHandOff(this);
         this.controlActor = ShardControlActor.start(this);
@@ -122,9 +130,13 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     public static ShardingNode start(ActorSystem system) {
         ExtendedActorSystem extended = (ExtendedActorSystem) system;
         ShardingNode node = new ShardingNode(
-                extended, new PekkoClusterAccess(extended), StreamTransport.of(system), AskRegistry.of(system));
+                extended,
+                new PekkoClusterAccess(extended),
+                StreamTransport.of(system),
+                AskRegistry.of(system),
+                HandOffDeadlines.DEFAULT);
         node.gracefulLeave.addShutdownTasks();
-        OldestExitsLast.addShutdownTask(system, node.gracefulLeave);
+        OldestExitsLast.addShutdownTask(system, node.gracefulLeave, node.deadlines.step());
         ExitConvergenceWaiter.addShutdownTask(system);
         return node;
     }
@@ -239,6 +251,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     HandOffCoordinator createHandOffCoordinator(String typeName) {
         HandOffCoordinator created = new HandOffCoordinator(
                 typeName,
+                deadlines,
                 NodeThreads.of(system),
                 transport.executor(),
                 (address, request) -> memberAt(address)
@@ -369,6 +382,10 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     /** Returns an ownership epoch number that is unique on this node. */
     long nextEpoch() {
         return lastEpoch.incrementAndGet();
+    }
+
+    HandOffDeadlines deadlines() {
+        return deadlines;
     }
 
     AskRegistry asks() {

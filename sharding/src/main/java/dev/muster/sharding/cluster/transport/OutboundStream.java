@@ -163,22 +163,26 @@ public final class OutboundStream implements Runnable {
      * @throws UnserializableMessage if the request is a tell, which has no reply to fail, and exceeds the receiver's
      *     size limit
      */
-    boolean offerRequest(StreamItem.Request request, boolean mayOverdraw) {
+    boolean offerRequest(StreamItem.Request request, boolean isAdmitted) {
         if (request.delivery().replyTo().isOneWay()) {
             receiver.requireWithinSizeLimit(request);
         }
-        boolean hasRoom = unsent.hasRoomForRequest(request.delivery(), pauses)
-                && !isPausedDuringShutdown(request.delivery())
-                && !isStalled(request.delivery());
-        if (!hasRoom
-                && !(mayOverdraw
-                        && transport.budget().mayOverdraw(request.delivery().estimatedBytes()))) {
+        if (!isAdmitted && !admits(request.delivery(), false)) {
+            return false;
+        }
+        enqueue(request);
+        return true;
+    }
 
+    /** Returns whether a request has room, and counts a refusal if it has none. */
+    boolean admits(RequestDelivery delivery, boolean mayOverdraw) {
+        boolean hasRoom =
+                unsent.hasRoomForRequest(delivery, pauses) && !isPausedDuringShutdown(delivery) && !isStalled(delivery);
+        if (!hasRoom && !(mayOverdraw && transport.budget().mayOverdraw(delivery.estimatedBytes()))) {
             transport.counters().streamOverflows.increment();
             transport.budget().recordRefusal(MemoryUse.UNSENT_REQUESTS);
             return false;
         }
-        enqueue(request);
         return true;
     }
 

@@ -36,10 +36,15 @@ public final class OutboundStreams {
         return offer(shard, epoch, delivery, false);
     }
 
-    /** Like the other overload, but a request that may overdraw is bounded only by the node's memory budget. */
-    public boolean offer(int shard, long epoch, RequestDelivery delivery, boolean mayOverdraw) {
+    /** Like the other overload, but a request that has been {@linkplain #admits admitted} is never refused. */
+    public boolean offer(int shard, long epoch, RequestDelivery delivery, boolean isAdmitted) {
         return streamForKey(delivery.entityId().hashCode())
-                .offerRequest(new StreamItem.Request(shard, epoch, delivery), mayOverdraw);
+                .offerRequest(new StreamItem.Request(shard, epoch, delivery), isAdmitted);
+    }
+
+    /** Returns whether a request has room. One that may overdraw is bounded only by the node's memory budget. */
+    public boolean admits(RequestDelivery delivery, boolean mayOverdraw) {
+        return streamForKey(delivery.entityId().hashCode()).admits(delivery, mayOverdraw);
     }
 
     /** Enqueues a request that was held until its shard was located, regardless of the queue limit. */
@@ -51,9 +56,12 @@ public final class OutboundStreams {
      * Enqueues a flush marker on every stream, to signal that the shard receives no more requests in this ownership
      * epoch.
      */
-    public void flush(String entityType, int shard, long epoch, long round) {
-        StreamItem.FlushMarker flushMarker = new StreamItem.FlushMarker(entityType, shard, epoch, round);
-        streams.forEach(stream -> stream.enqueue(flushMarker));
+    public void flush(StreamItem.FlushMarker marker) {
+        StreamItem plain =
+                new StreamItem.FlushMarker(marker.entityType(), marker.shard(), marker.epoch(), marker.round());
+        for (int number = 0; number < PER_NODE; number++) {
+            streams.get(number).enqueue(number == 0 ? marker : plain);
+        }
     }
 
     /** Enqueues an item of a hand-off on the stream with the given number, regardless of any limit. */

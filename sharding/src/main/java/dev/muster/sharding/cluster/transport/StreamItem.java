@@ -49,8 +49,23 @@ public sealed interface StreamItem {
         }
     }
 
-    /** Follows the last request that is sent to a shard in an ownership epoch. */
-    record FlushMarker(String entityType, int shard, long epoch, long round) implements Marker {}
+    /**
+     * Follows the last request that is sent to a shard in an ownership epoch.
+     *
+     * @param presentStays on the first stream, the {@linkplain RequestDelivery#senderStay stays} that have sent requests
+     *     to the shard, and have not ended
+     */
+    record FlushMarker(String entityType, int shard, long epoch, long round, List<Integer> presentStays)
+            implements Marker {
+        public FlushMarker(String entityType, int shard, long epoch, long round) {
+            this(entityType, shard, epoch, round, List.of());
+        }
+
+        @Override
+        public int payloadBytes() {
+            return Integer.BYTES * presentStays.size();
+        }
+    }
 
     /**
      * A request that was still queued when its shard stopped. The receiver sent it, and now sends it to the next owner.
@@ -77,6 +92,7 @@ public sealed interface StreamItem {
     /**
      * Makes the receiver hold the requests from one shard's entities to other shards, because those that they have sent
      * on the shard's former owner are still on their way. Later items end the wait for some of these recipients each.
+     * Without an entity type, it makes the receiver hold all requests to a shard whose former owner is forwarding some.
      */
     record AwaitSender(
             String entityType,

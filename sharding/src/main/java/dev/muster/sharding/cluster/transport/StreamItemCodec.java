@@ -137,6 +137,10 @@ public final class StreamItemCodec {
                     .writeVarint(flushMarker.shard())
                     .writeVarint(flushMarker.epoch())
                     .writeVarint(flushMarker.round());
+            if (!flushMarker.presentStays().isEmpty()) {
+                out.writeVarint(flushMarker.presentStays().size());
+                flushMarker.presentStays().forEach(out::writeVarint);
+            }
         } else if (item instanceof StreamItem.HandedBack request) {
             writeHandedBack(request, protocols, out);
         } else if (item instanceof StreamItem.HandBackMarker marker) {
@@ -185,6 +189,31 @@ public final class StreamItemCodec {
         return shards;
     }
 
+    private static List<Integer> readStays(FrameReader in, int end) {
+        List<Integer> stays = new ArrayList<>();
+        for (long left = in.hasMoreInSection(end) ? in.readVarint() : 0; left > 0; left--) {
+            stays.add((int) in.readVarintAtMost(Integer.MAX_VALUE));
+        }
+        return stays;
+    }
+
+    private static int readStay(FrameReader in, int end) {
+        return in.hasMoreInSection(end) ? (int) in.readVarintAtMost(Integer.MAX_VALUE) : RequestDelivery.NO_STAY;
+    }
+
+    /** Returns whether a request without a key needs the fields that follow its timeout. */
+    private static boolean hasPurposeOrStay(RequestDelivery delivery) {
+        return delivery.key() == null
+                && (delivery.purpose() != Purpose.CALL || delivery.senderStay() != RequestDelivery.NO_STAY);
+    }
+
+    private static void writePurposeAndStay(RequestDelivery delivery, FrameWriter out) {
+        out.writeVarint(PURPOSES.indexOf(delivery.purpose()));
+        if (delivery.senderStay() != RequestDelivery.NO_STAY) {
+            out.writeVarint(delivery.senderStay());
+        }
+    }
+
     private static RequestContext contextOf(StreamItem item) {
         return item instanceof StreamItem.OfEntity request ? request.delivery().context() : RequestContext.empty();
     }
@@ -198,8 +227,8 @@ public final class StreamItemCodec {
                 .writeVarint(request.correlationId());
         if (request.isTell()) {
             WireFields.write(delivery.encodeRequest(protocols), out);
-            if (delivery.isPipeResult()) {
-                out.writeString(delivery.trace()).writeVarint(PURPOSES.indexOf(delivery.purpose()));
+            if (hasPurposeOrStay(delivery)) {
+                writePurposeAndStay(delivery, out.writeString(delivery.trace()));
             } else {
                 writeTrace(delivery, out);
             }
@@ -224,23 +253,25 @@ public final class StreamItemCodec {
         RequestDelivery delivery =
                 new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, readTrace(in, end));
         return new StreamItem.HandedBack(
-                shard, epoch, delivery.withContext(context).withPurpose(readPurpose(in, end)), correlationId);
+                shard,
+                epoch,
+                delivery.withContext(context).withPurpose(readPurpose(in, end)).withSender(null, readStay(in, end)),
+                correlationId);
     }
 
     /**
      * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint, the time left for all attempts and
-     * the caller. An ask without a key has its purpose in place of the last three. So has the result of a pipe, whose
-     * timeout is ignored.
+     * the caller. A request without a key has its purpose and its sender's stay in place of the last three. The timeout
+     * of a tell is ignored.
      */
     private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
-        long remainingMillis =
-                delivery.isPipeResult() ? Integer.MAX_VALUE : delivery.replyTo().remainingMillis();
-        if (remainingMillis < 0) {
+        long remainingMillis = delivery.replyTo().remainingMillis();
+        if (remainingMillis < 0 && !hasPurposeOrStay(delivery)) {
             writeTrace(delivery, out);
         } else {
-            out.writeString(delivery.trace()).writeVarint(remainingMillis);
-            if (delivery.key() == null && delivery.purpose() != Purpose.CALL) {
-                out.writeVarint(PURPOSES.indexOf(delivery.purpose()));
+            out.writeString(delivery.trace()).writeVarint(remainingMillis < 0 ? Integer.MAX_VALUE : remainingMillis);
+            if (hasPurposeOrStay(delivery)) {
+                writePurposeAndStay(delivery, out);
             }
             if (delivery.key() instanceof IdempotencyKey key) {
                 RequestFingerprint fingerprint = key.fingerprint();
@@ -354,7 +385,11 @@ public final class StreamItemCodec {
             }
             case FLUSH_MARKER -> {
                 StreamItem.FlushMarker flushMarker = new StreamItem.FlushMarker(
-                        WireFields.readName(in), WireFields.readShard(in), in.readVarint(), in.readVarint());
+                        WireFields.readName(in),
+                        WireFields.readShard(in),
+                        in.readVarint(),
+                        in.readVarint(),
+                        readStays(in, end));
                 in.endSection(end);
                 handler.onFlushMarker(flushMarker);
             }
@@ -431,13 +466,14 @@ public final class StreamItemCodec {
             key = keyed.withFingerprint(in.hasMoreInSection(end) ? sent.withSeparateContext(in.readZigzag()) : sent);
         }
         Purpose purpose = key == null ? readPurpose(in, end) : Purpose.CALL;
+        int senderStay = key == null ? readStay(in, end) : RequestDelivery.NO_STAY;
         in.endSection(end);
         RequestDelivery delivery =
                 new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace).withContext(context);
         handler.onRequest(
                 shard,
                 epoch,
-                delivery.withPurpose(purpose),
+                delivery.withPurpose(purpose).withSender(null, senderStay),
                 correlationId,
                 new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
     }

@@ -720,6 +720,12 @@ public final class EntityBehavior {
                 : sideEffects.heldEffects();
     }
 
+    /** Returns whether {@link #tryDeferSend} would defer a send of the calling thread. Thread safe. */
+    public boolean defersSends() {
+        EntityEnvironment currentEnvironment = environment;
+        return currentEnvironment != null && sideEffects.isInUserCode(currentEnvironment.currentThread());
+    }
+
     /** Like {@link #tryDeferSend}, for a request to an entity. */
     public boolean tryDeferRequest(Runnable sendAction) {
         boolean isDeferred = tryDeferSend(sendAction);

@@ -3,6 +3,8 @@ package dev.muster.sharding.core.behavior;
 import dev.muster.membership.threads.HeldEffects;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.memory.TellReservation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -46,6 +48,9 @@ public final class SideEffectCollector {
 
     /** The class of the latest request, for reports about blocked handlers. */
     private @Nullable Class<?> currentRequest;
+
+    /** Null unless tells are waiting for the end of their handler or write. */
+    private @Nullable TellReservation reservation;
 
     private static final class AttachedEntries {
         /** The list of events or the state to which the entries are attached. */
@@ -185,6 +190,22 @@ public final class SideEffectCollector {
         }
         attachedEntries.spansSeveralWrites |= attachedEntries.write != write;
         attachedEntries.entries.add(entry);
+    }
+
+    /** Reserves room for a tell that the running code is about to defer. Returns false if there is none. */
+    public boolean tryReserveTell(MemoryBudget budget, int bytes) {
+        if (reservation == null) {
+            reservation = new TellReservation(budget);
+        }
+        return reservation.tryAdd(bytes);
+    }
+
+    /** Is called when no deferred tell is left. */
+    public void releaseReservedTells() {
+        if (reservation != null) {
+            reservation.release();
+            reservation = null;
+        }
     }
 
     /** Defers a send and returns true if the calling thread is running the entity's code. */

@@ -12,7 +12,6 @@ import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.FeatureInput;
 import dev.muster.sharding.core.entity.ReleaseGate;
-import dev.muster.sharding.core.entity.ShardContext;
 import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.KeyedRequests;
@@ -96,7 +95,7 @@ final class ParkedRequests {
                 && pipes.hasStartedParkedPipe()
                 && behavior.hasPendingPipes()
                 && isAwaited()
-                && mailbox.shard().stoppingForNanos() < ShardContext.HAND_OFF_GRACE_NANOS;
+                && mailbox.shard().stoppingForNanos() < mailbox.shard().graceNanos();
     }
 
     void add(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
@@ -152,7 +151,7 @@ final class ParkedRequests {
         if (erasureBlockedNanos == null || isLongAgo(erasureBlockedNanos)) {
             erasureBlockedNanos = mailbox.platform().nanoTime();
         }
-        long endNanos = erasureBlockedNanos + ShardContext.HAND_OFF_GRACE_NANOS;
+        long endNanos = erasureBlockedNanos + mailbox.shard().graceNanos();
         boolean mayEndCall = behavior.hasAfterCommitActions();
         BooleanSupplier isOver = () -> !hasUnansweredCall()
                 || (mailbox.platform().nanoTime() - endNanos >= 0 && (mayEndCall || !hasUnansweredMessage()));

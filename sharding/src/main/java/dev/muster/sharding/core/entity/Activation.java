@@ -129,8 +129,15 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         if (!lifecycle().isWaitingForStore()) {
             onInputEnded();
             releaseActivationCharge();
+            releaseReservedTells();
         }
         updateCharge();
+    }
+
+    private void releaseReservedTells() {
+        if (instance != null) {
+            instance.behavior().sideEffects().releaseReservedTells();
+        }
     }
 
     /**
@@ -414,7 +421,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                                 ? lifecycle().onWorkAbandoned()
                                 : lifecycle().onDrainChecked(!requireInstance().drain(), conditions));
             case RETRY_PASSIVATION_LATER -> tellAfter(DRAIN_POLL_INTERVAL, Control.PASSIVATE);
-            case START_GRACE_PERIOD -> getOrCreateQueue().startHandOffGracePeriod();
+            case START_GRACE_PERIOD -> getOrCreateQueue().startHandOffGracePeriod(shard().graceNanos());
             case STORE_DELIVERY_PROGRESS -> {
                 requireInstance().storeDeliveryProgress();
                 perform(lifecycle().onProgressChecked());
@@ -499,6 +506,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         }
         onInputEnded();
         releaseActivationCharge();
+        if (!isWriting()) {
+            releaseReservedTells();
+        }
         if (!keepsStreak) {
             endFailureStreak();
         }
@@ -708,6 +718,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         if (instance != null) {
             instance.close();
         }
+        releaseReservedTells();
         instance = null;
         closeStorage();
     }

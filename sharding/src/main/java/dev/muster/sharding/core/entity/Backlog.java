@@ -23,14 +23,18 @@ import org.jspecify.annotations.Nullable;
  * never enter the backlog, because handling them may be what unblocks it.
  *
  * <p>Requests are removed in arrival order, either to be handled or to fail without any effect. They are not returned
- * to the sender for a retry, which could arrive behind a later request. Every wait is bounded:
+ * to the sender for a retry, which could arrive behind a later request.
  *
  * <ul>
  *   <li>An ask fails shortly before its caller's timeout, so the caller gets a definite failure and not a timeout.
- *   <li>A blocked one-way request is dropped when the backlog has made no progress for the type's ask timeout.
- *   <li>When the backlog is stalled and an ask of another class has used half of its time, the blocked requests ahead
- *       of it fail. This keeps an entity readable while one of its receivers is down.
- *   <li>When the shard moves, blocked requests that cannot be handed back fail after a short grace period.
+ *   <li>A tell waits without a timeout, because nobody would learn of its failure.
+ *   <li>When the backlog is stalled and an ask of another class has used half of its time, the blocked asks ahead of it
+ *       fail. Behind a blocked tell, it is tried out of turn, and <em>passes</em> if it writes nothing. Later asks are
+ *       then tried at once. This keeps an entity readable while one of its receivers is down.
+ *   <li>When the shard stops, blocked asks that cannot be handed back fail after a short grace period, and tells may
+ *       exceed the outbox's limit.
+ *   <li>A request must not erase the entity if a message that arrived after it has written, because that write has been
+ *       acknowledged.
  * </ul>
  *
  * <p>{@code once} sends a request as a series of short attempts. Its position is reserved between two attempts.
@@ -73,7 +77,15 @@ final class Backlog {
     /** An ask that has waited too long. The blocked requests ahead of it are failed so that it can run. */
     private @Nullable Entry urgentAsk;
 
-    private long bytes;
+    /** Whether an ask has passed the blocked tell, which shows that later ones would wait for it in vain too. */
+    private boolean isPassable;
+
+    /** Whether an ask has passed without its reply, which may acknowledge a write of the entity's own work. */
+    private boolean hasPassedWithoutReply;
+
+    private long overtakingWrites;
+    private long askBytes;
+    private long tellBytes;
     private boolean isClosing;
     private long closesAtNanos;
 
@@ -81,6 +93,9 @@ final class Backlog {
         private RequestDelivery delivery;
         private long expiresAtNanos;
         private long urgentAtNanos;
+        private long overtakingWritesAtArrival;
+        /** Whether it has been tried out of turn, and would write. */
+        private boolean cannotPass;
         /**
          * Whether the last attempt of this {@code once} request has failed and its position is reserved for the next
          * attempt.
@@ -106,7 +121,7 @@ final class Backlog {
     /**
      * Creates an empty backlog.
      *
-     * @param askTimeout applies to one-way requests, and to asks whose timeout is unknown
+     * @param askTimeout applies to asks whose timeout is unknown
      * @param onFailure receives each request that is removed unhandled, with the error text for its caller
      */
     Backlog(Duration askTimeout, BiConsumer<RequestDelivery, String> onFailure, long nowNanos) {
@@ -126,7 +141,7 @@ final class Backlog {
             if (!earlier.isReserved) {
                 fail(earlier, "; the same key has been sent again");
             }
-            bytes += delivery.estimatedBytes() - earlier.delivery.estimatedBytes();
+            askBytes += delivery.estimatedBytes() - earlier.delivery.estimatedBytes();
             earlier.delivery = delivery;
             earlier.isReserved = false;
             earlier.expiresAtNanos = nowNanos + expiresInNanos(delivery);
@@ -141,9 +156,12 @@ final class Backlog {
         entry.expiresAtNanos = nowNanos + expiresInNanos(delivery);
         entry.urgentAtNanos = nowNanos + (key == null ? remainingNanos(delivery) : askTimeoutNanos) / 2;
         queue.add(entry);
-        bytes += delivery.estimatedBytes();
+        entry.overtakingWritesAtArrival = overtakingWrites;
         if (isAsk) {
             asks.add(entry);
+            askBytes += delivery.estimatedBytes();
+        } else {
+            tellBytes += delivery.estimatedBytes();
         }
         if (key != null) {
             byKey.put(key, entry);
@@ -151,13 +169,63 @@ final class Backlog {
         return true;
     }
 
-    /** Records that the first request cannot be handled until the condition holds. */
+    /** Records that the request whose turn it was cannot be handled until the condition holds. */
     void block(String blockReason, boolean isErasure, BooleanSupplier condition) {
+        Entry tried = running;
+        if (tried != null && tried != first()) {
+            tried.cannotPass = true;
+            running = null;
+            return;
+        }
+        if (tried != null && isErasure && isOvertakenByWrite()) {
+            finishRunning(lastProgressNanos);
+            onFailure.accept(
+                    tried.delivery,
+                    FailureCodec.overtakenText(tried.delivery.label()
+                            + " was not erased, because a message that arrived after this request has changed it"));
+            return;
+        }
         this.isErasure = isErasure;
         running = null;
         blocked = first();
         reason = blockReason;
         isUnblocked = condition;
+    }
+
+    /** Returns whether this request is being tried ahead of a blocked tell, so that it must not write. */
+    @SuppressWarnings("ReferenceEquality") // Two requests may be equal.
+    boolean isPassing(@Nullable Object request) {
+        return running != null && running.delivery == request && running != first();
+    }
+
+    /** Returns whether this request is the one whose turn it is, and must not erase the entity anymore. */
+    @SuppressWarnings("ReferenceEquality") // Two requests may be equal.
+    boolean mustNotErase(@Nullable Object request) {
+        return running != null && running.delivery == request && isOvertakenByWrite();
+    }
+
+    private boolean isOvertakenByWrite() {
+        return running != null && running.overtakingWritesAtArrival != overtakingWrites;
+    }
+
+    /** Records that the ask that is passing has deferred its reply. */
+    void onPassedWithoutReply() {
+        hasPassedWithoutReply = true;
+    }
+
+    /**
+     * Records a write of an input that has bypassed the backlog. A waiting erasure is tried again at once, because the
+     * next owner of the shard would not know of the write.
+     *
+     * @param isMessage whether the input is an outbox message, as opposed to the entity's own work
+     */
+    void onBypassingWrite(boolean isMessage) {
+        if (isMessage || hasPassedWithoutReply) {
+            overtakingWrites++;
+            if (isWaitingToErase()) {
+                unblock();
+            }
+        }
     }
 
     /** Keeps a request in its place and returns true, if it is the one that {@link #poll} has returned last. */
@@ -180,7 +248,7 @@ final class Backlog {
     RequestDelivery poll(long nowNanos) {
         finishRunning(nowNanos);
         for (Entry first = first(); first != null; first = first()) {
-            boolean isOverdue = isClosing && nowNanos - closesAtNanos >= 0;
+            boolean isOverdue = isOverdue(nowNanos);
             if (removeIfExpired(first, nowNanos)) {
                 continue;
             }
@@ -194,22 +262,42 @@ final class Backlog {
             } else if (first != blocked || isUnblocked.getAsBoolean()) {
                 running = first;
                 return first.delivery;
+            } else if (first.delivery.isTell()) {
+                running = findAskToPass(first);
+                return running == null ? null : running.delivery;
             } else if (isOverdue) {
                 remove(first);
                 fail(first, "; nothing was stored, and its shard is moving");
             } else if (urgentAsk != null && urgentAsk != first) {
-                remove(first);
-                failOvertaken(first);
-            } else if (first.delivery.replyTo().isOneWay()
-                    && nowNanos - first.expiresAtNanos >= 0
-                    && nowNanos - lastProgressNanos >= askTimeoutNanos) {
-                remove(first);
-                fail(first, "; nothing was stored");
+                removeAsOvertaken(first);
             } else {
                 return null;
             }
         }
         return null;
+    }
+
+    /** Returns the oldest ask that may be tried ahead of a blocked tell. One with a key always stores its reply. */
+    private @Nullable Entry findAskToPass(Entry tell) {
+        if (urgentAsk == null && !isPassable) {
+            return null;
+        }
+        String blockedName = tell.requestName();
+        for (Entry ask : asks) {
+            if (!ask.cannotPass && ask.key() == null && !ask.requestName().equals(blockedName)) {
+                return ask;
+            }
+            if (urgentAsk == null || ask == urgentAsk) {
+                urgentAsk = null;
+                return null;
+            }
+        }
+        return null;
+    }
+
+    /** Returns whether the shard is stopping, and its grace period is over. */
+    boolean isOverdue(long nowNanos) {
+        return isClosing && nowNanos - closesAtNanos >= 0;
     }
 
     /**
@@ -220,6 +308,9 @@ final class Backlog {
         finishRunning(nowNanos);
         List.copyOf(asks).forEach(ask -> removeIfExpired(ask, nowNanos));
         overtakenKeys.values().removeIf(untilNanos -> nowNanos - untilNanos >= 0);
+        if (isOverdue(nowNanos) && !isErasure && blocked != null && blocked.delivery.isTell()) {
+            unblock(); // It may exceed the outbox's limit now, at the rate that applies to messages.
+        }
         if (blocked == null || nowNanos - lastProgressNanos < STALL_NANOS) {
             return;
         }
@@ -249,10 +340,10 @@ final class Backlog {
     }
 
     /** Starts the grace period before the shard moves. */
-    void startHandOffGracePeriod(long nowNanos) {
+    void startHandOffGracePeriod(long endNanos) {
         if (!isClosing) {
             isClosing = true;
-            closesAtNanos = nowNanos + ShardContext.HAND_OFF_GRACE_NANOS;
+            closesAtNanos = endNanos;
         }
     }
 
@@ -283,9 +374,20 @@ final class Backlog {
         return queue.stream().anyMatch(entry -> entry != running && condition.test(entry.delivery));
     }
 
-    /** Returns the estimated size of the requests. */
-    long bytes() {
-        return bytes;
+    long askBytes() {
+        return askBytes;
+    }
+
+    long tellBytes() {
+        return tellBytes;
+    }
+
+    int askCount() {
+        return asks.size();
+    }
+
+    int tellCount() {
+        return queue.size() - asks.size();
     }
 
     /** Returns the number of requests that are waiting, not counting the one being handled. */
@@ -304,9 +406,26 @@ final class Backlog {
     }
 
     private void finishRunning(long nowNanos) {
-        if (running != null) {
-            remove(running);
+        Entry finished = running;
+        if (finished == null) {
+            return;
+        }
+        if (finished == first()) {
             lastProgressNanos = nowNanos;
+            isPassable = false;
+        } else {
+            isPassable = true;
+            asks.stream().takeWhile(ask -> ask != finished).toList().forEach(this::removeAsOvertaken);
+        }
+        remove(finished);
+    }
+
+    private void removeAsOvertaken(Entry ask) {
+        remove(ask);
+        if (ask.isReserved) {
+            overtakenKeys.put(ask.key(), ask.expiresAtNanos);
+        } else {
+            failOvertaken(ask);
         }
     }
 
@@ -346,12 +465,16 @@ final class Backlog {
     }
 
     private void remove(Entry entry) {
-        bytes -= queue.remove(entry) ? entry.delivery.estimatedBytes() : 0;
-        asks.remove(entry);
+        int bytes = queue.remove(entry) ? entry.delivery.estimatedBytes() : 0;
+        if (asks.remove(entry)) {
+            askBytes -= bytes;
+        } else {
+            tellBytes -= bytes;
+        }
         byKey.remove(entry.key());
         running = running == entry ? null : running;
         urgentAsk = urgentAsk == entry ? null : urgentAsk;
-        assert queue.size() >= Math.max(asks.size(), byKey.size()) && queue.isEmpty() == (bytes == 0);
+        assert queue.size() >= Math.max(asks.size(), byKey.size()) && queue.isEmpty() == (askBytes + tellBytes == 0);
     }
 
     private @Nullable Entry first() {
@@ -360,7 +483,7 @@ final class Backlog {
 
     private long expiresInNanos(RequestDelivery delivery) {
         long remaining = remainingNanos(delivery);
-        return delivery.replyTo().isOneWay() ? remaining : remaining - Math.min(MAX_MARGIN_NANOS, remaining / 2);
+        return remaining - Math.min(MAX_MARGIN_NANOS, remaining / 2);
     }
 
     private long remainingNanos(RequestDelivery delivery) {

@@ -4,6 +4,7 @@ import dev.muster.sharding.core.behavior.AcceptedWrite;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
@@ -206,6 +207,10 @@ final class Commit {
         instance.storage().onWriteAccepted();
         if (!(turn.effect() instanceof BehaviorOutput.StoreDeliveryState)) {
             instance.behavior().onStateReplaced();
+            Backlog backlog = mailbox.backlogIfPresent();
+            if (backlog != null && !turn.isFromCaller() && addsErasableData(turn)) {
+                backlog.onBypassingWrite(turn instanceof RequestTurn);
+            }
         }
         if (protocol().isDurable()) {
             writes.clear();
@@ -219,6 +224,14 @@ final class Commit {
                     wakeupMillis,
                     tracker.pendingWriteWakeupMillis(mailbox.platform().currentTimeMillis()));
         }
+    }
+
+    /** An erasure waits for outgoing messages, so a write that only sends loses nothing to it. */
+    private boolean addsErasableData(Turn turn) {
+        return !(turn.effect() instanceof BehaviorOutput.Persist persist
+                        && persist.events().isEmpty())
+                || instance.behavior().pendingDeliveryEntries().stream()
+                        .anyMatch(DeliveryEntry.Reminder.class::isInstance);
     }
 
     private void applyDeliveryChanges() {

@@ -3,6 +3,8 @@ package dev.muster.sharding.core.entity;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.RequestObstacle;
+import dev.muster.sharding.foundation.request.WaitingTellCharge;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +25,11 @@ final class InputQueue {
     /** Null if no request is blocked. */
     private @Nullable Backlog backlog;
 
+    /** The charge for the asks in the backlog. Its tells have their own, so that they leave room for reads. */
     private long chargedBacklogBytes;
+
+    /** Null until a tell has been in the backlog. */
+    private @Nullable WaitingTellCharge blockedTells;
 
     /** The hand-back that has declined all requests that are here, if any. */
     private @Nullable Predicate<RequestDelivery> offeredTo;
@@ -46,18 +52,30 @@ final class InputQueue {
         return backlog != null;
     }
 
-    /** Thread safe; the result may be stale. */
-    int requestCount(boolean includesBacklog) {
-        Backlog current = includesBacklog ? backlog : null;
-        return stash.requestCount() + (current == null ? 0 : current.size());
+    @Nullable
+    Backlog backlogIfPresent() {
+        return backlog;
     }
 
-    /** Returns the estimated size of the requests. Thread safe; the result may be stale. */
+    /** Returns the charge for the tells in the backlog, or null if there are none. Thread safe; may be stale. */
+    @Nullable
+    WaitingTellCharge blockedTells() {
+        WaitingTellCharge charge = blockedTells;
+        return charge == null || charge.count() == 0 ? null : charge;
+    }
+
+    /** Returns the number of requests, apart from the {@link #blockedTells}. Thread safe; the result may be stale. */
+    int requestCount(boolean includesBacklog) {
+        Backlog current = includesBacklog ? backlog : null;
+        return stash.requestCount() + (current == null ? 0 : current.askCount());
+    }
+
+    /** Returns the estimated size of those requests. Thread safe; the result may be stale. */
     long bytes(boolean includesBacklog) {
         return stash.bytes() + (includesBacklog ? chargedBacklogBytes : 0);
     }
 
-    /** Returns false if a new request would wait in the backlog and has no room there. Thread safe; may be stale. */
+    /** Returns false if a new ask would wait in the backlog and has no room there. Thread safe; may be stale. */
     boolean hasRoomBehindBlocked(int bytes) {
         long heldBytes = chargedBacklogBytes;
         return heldBytes == 0
@@ -66,11 +84,27 @@ final class InputQueue {
     }
 
     void updateBacklogCharge() {
-        setBacklogCharge(backlog == null ? 0 : backlog.bytes());
+        if (backlog == null) {
+            releaseBacklogCharge();
+        } else {
+            setBacklogCharge(backlog.askBytes());
+            setTellCharge(backlog.tellCount(), backlog.tellBytes());
+        }
     }
 
     void releaseBacklogCharge() {
         setBacklogCharge(0);
+        setTellCharge(0, 0);
+    }
+
+    private void setTellCharge(int count, long bytes) {
+        if (blockedTells == null && count > 0) {
+            blockedTells = new WaitingTellCharge(entities.budget(), entities.counters());
+        }
+        if (blockedTells != null) {
+            entities.addBlockedTells(count - blockedTells.count());
+            blockedTells.update(RequestObstacle.OUTBOX, count, bytes);
+        }
     }
 
     private void setBacklogCharge(long bytes) {
@@ -193,9 +227,9 @@ final class InputQueue {
         }
     }
 
-    void startHandOffGracePeriod() {
+    void startHandOffGracePeriod(long graceNanos) {
         if (backlog != null) {
-            backlog.startHandOffGracePeriod(nowNanos());
+            backlog.startHandOffGracePeriod(nowNanos() + graceNanos);
         }
     }
 

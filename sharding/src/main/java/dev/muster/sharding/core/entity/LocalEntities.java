@@ -62,6 +62,7 @@ public final class LocalEntities {
     private final Semaphore wakeupPermits = new Semaphore(MAX_CONCURRENT_WAKEUPS);
     private final Queue<StoppingShard> stoppingShards = new ConcurrentLinkedQueue<>();
     private final AtomicInteger waitingTells = new AtomicInteger();
+    private final AtomicInteger blockedTells = new AtomicInteger();
     private final DetachedPipes detachedPipes = new DetachedPipes();
     private volatile long coarseNanos;
 
@@ -138,9 +139,21 @@ public final class LocalEntities {
         return observer;
     }
 
-    /** Returns whether any tell to this type waits here for a lease, the store or a rollout. */
+    /** Returns whether any tell to this type waits here for a lease, the store, a rollout or an outbox. */
     public boolean hasWaitingTells() {
         return waitingTells.get() > 0;
+    }
+
+    /** Returns whether any of those waits for an outbox. */
+    public boolean hasBlockedTells() {
+        return blockedTells.get() > 0;
+    }
+
+    void addBlockedTells(int change) {
+        if (change != 0) {
+            blockedTells.addAndGet(change);
+            waitingTells.addAndGet(change);
+        }
     }
 
     void addWaitingTells(int change) {

@@ -6,6 +6,7 @@ import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.WaitingTellCharge;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -117,7 +118,7 @@ public abstract class MeteredMailbox extends MailboxRunner {
             return Admission.ENTITY_FULL;
         }
         MemoryBudget budget = entities.budget();
-        if (waiting != null && delivery.isFromCaller() && !waiting.hasRoomBehindBlocked(bytes)) {
+        if (waiting != null && delivery.isFromCaller() && !delivery.isTell() && !waiting.hasRoomBehindBlocked(bytes)) {
             return Admission.ENTITY_FULL;
         }
         boolean mustCheck = heldBytes > SHORT_QUEUE_BYTES
@@ -145,13 +146,18 @@ public abstract class MeteredMailbox extends MailboxRunner {
     /** Returns false if a tell would join waiting ones, and has no room there. Thread safe; may be stale. */
     public final boolean hasRoomToWait(RequestDelivery tell) {
         WaitingTells tells = waitingTells;
-        if (tells == null || tells.charge().count() == 0) {
+        WaitingTellCharge charge = tells == null || tells.charge().count() == 0 ? blockedTells() : tells.charge();
+        if (charge == null) {
             return true;
         }
         MessageNode top = peek();
         return waitingRequests() < entities.maxQueuedRequests()
-                && tells.charge()
-                        .hasRoomFor(tell.estimatedBytes() + takenBytes + (top == null ? 0 : top.stackedBytes()));
+                && charge.hasRoomFor(tell.estimatedBytes() + takenBytes + (top == null ? 0 : top.stackedBytes()));
+    }
+
+    private @Nullable WaitingTellCharge blockedTells() {
+        InputQueue waiting = queue;
+        return waiting == null ? null : waiting.blockedTells();
     }
 
     /** Returns whether the entity holds less than it could on an otherwise idle node. Thread safe; may be stale. */
@@ -161,7 +167,8 @@ public abstract class MeteredMailbox extends MailboxRunner {
         long heldBytes =
                 takenBytes + (top == null ? 0 : top.stackedBytes()) + (waiting == null ? 0 : waiting.bytes(true));
         WaitingTells tells = waitingTells;
-        return heldBytes + (tells == null ? 0 : tells.heldBytes())
+        WaitingTellCharge blocked = blockedTells();
+        return heldBytes + (tells == null ? 0 : tells.heldBytes()) + (blocked == null ? 0 : blocked.bytes())
                         < entities.budget().limitBytes() / 8 * 3
                 && waitingRequests() < entities.maxQueuedRequests();
     }
@@ -171,7 +178,9 @@ public abstract class MeteredMailbox extends MailboxRunner {
         MessageNode top = peek();
         InputQueue waiting = queue;
         WaitingTells tells = waitingTells;
+        WaitingTellCharge blocked = blockedTells();
         return takenRequests
+                + (blocked == null ? 0 : blocked.count())
                 + (tells == null ? 0 : tells.heldCount())
                 + (top == null ? 0 : top.stackedRequests())
                 + (waiting == null ? 0 : waiting.requestCount(true));
@@ -287,6 +296,10 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     final @Nullable InputQueue queueIfPresent() {
         return queue;
+    }
+
+    final @Nullable Backlog backlogIfPresent() {
+        return queue == null ? null : queue.backlogIfPresent();
     }
 
     final InputQueue getOrCreateQueue() {

@@ -190,7 +190,7 @@ public final class RequestRejector {
             case QUEUES_FULL -> "is on a node whose memory budget has no room for this request";
             case ACTIVATIONS_FULL -> "is on a node that is activating too many entities";
             case ENTITY_STALLED, TYPE_STALLED ->
-                "has no room for more tells that wait for a lease, the store or a rollout";
+                "has no room for more tells that wait for a lease, the store, a rollout or an outbox";
             case TOO_LATE -> "is overloaded, and would not get to this request within its timeout";
             case ACCEPTED -> throw new AssertionError("an accepted request was refused");
         };

@@ -133,7 +133,7 @@ public final class RequestTurn extends Turn {
         WriteBlockedException blocked = tracker == null
                 ? null
                 : tracker.checkBackPressure(
-                        requestType, isFromCaller(), instance().behavior());
+                        requestType, waitsForRoom(), instance().behavior());
         if (blocked != null) {
             block(blocked);
             return;
@@ -183,6 +183,12 @@ public final class RequestTurn extends Turn {
                         .letsWait(
                                 isRepeatable() ? RequestObstacle.STORE_FAILED : RequestObstacle.OUTCOME_UNKNOWN,
                                 delivery);
+    }
+
+    /** Returns whether this is a tell whose write was never started. Any other handler may have acted by itself. */
+    boolean canAwaitLease() {
+        BehaviorOutput output = effect();
+        return output != null && output.isWrite() && canAwaitStore();
     }
 
     /** Returns whether this is a plain ask that has to fail, because a second run would repeat outside work. */
@@ -308,7 +314,7 @@ public final class RequestTurn extends Turn {
 
     @Override
     protected void retryLater(RuntimeException reason) {
-        if (mustNotRunAgain() && !(reason instanceof WriteBlockedException)) {
+        if (mustNotRunAgain() && (!(reason instanceof WriteBlockedException) || isPassing())) {
             delivery.replyTo()
                     .fail(
                             ReplyStatus.ENTITY_FAILED,

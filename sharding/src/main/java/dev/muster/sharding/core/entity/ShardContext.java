@@ -18,10 +18,7 @@ import org.jspecify.annotations.Nullable;
  * have to outlive an activation. Thread safe.
  */
 public final class ShardContext {
-    /** How long work that cannot be handed over may delay a hand-off. */
-    public static final long HAND_OFF_GRACE_NANOS =
-            HandOffDeadlines.DEFAULT.backgroundWork().toNanos();
-
+    private final HandOffDeadlines deadlines;
     private final LocalEntities entities;
     private final ActorRef ownerActor;
     private final List<EntityFeature.Type> featureTypes;
@@ -39,7 +36,12 @@ public final class ShardContext {
     private volatile @Nullable Predicate<RequestDelivery> handBack;
     private volatile SiblingWaits siblingWaits = SiblingWaits.NONE;
 
-    public ShardContext(LocalEntities entities, ActorRef ownerActor, List<EntityFeature.Type> featureTypes) {
+    public ShardContext(
+            LocalEntities entities,
+            HandOffDeadlines deadlines,
+            ActorRef ownerActor,
+            List<EntityFeature.Type> featureTypes) {
+        this.deadlines = deadlines;
         this.entities = entities;
         this.ownerActor = ownerActor;
         this.featureTypes = featureTypes;
@@ -52,6 +54,15 @@ public final class ShardContext {
 
     public LocalEntities entities() {
         return entities;
+    }
+
+    HandOffDeadlines deadlines() {
+        return deadlines;
+    }
+
+    /** Returns how long work that cannot be handed over may delay a hand-off. */
+    public long graceNanos() {
+        return deadlines.backgroundWork().toNanos();
     }
 
     RequestAdmission admission() {

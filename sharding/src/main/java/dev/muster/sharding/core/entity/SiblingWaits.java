@@ -1,6 +1,5 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.HashSet;
@@ -17,13 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record SiblingWaits(Set<Pair> pairs) {
     public static final SiblingWaits NONE = new SiblingWaits(Set.of());
-
-    /**
-     * How long the work of an awaited entity may delay its shard. With another second for the last replies, the shard
-     * moves before the asks of other callers reach the default timeout of five seconds.
-     */
-    private static final long MAX_AWAITED_WORK_NANOS =
-            HandOffDeadlines.DEFAULT.awaitedWork().toNanos();
 
     /** The two ends of a request between siblings. */
     public record Pair(EntityName sender, EntityName recipient) {
@@ -102,10 +94,14 @@ public record SiblingWaits(Set<Pair> pairs) {
     public boolean delaysStop(Activation entity, boolean isOverdue) {
         return entity.awaited() != null
                 // Each further request that is served could start another pipe.
-                || (entity.needs(EntityFeature.Need.HAND_OFF_DELAY)
-                        && entity.shard().stoppingForNanos() < MAX_AWAITED_WORK_NANOS)
+                || (entity.needs(EntityFeature.Need.HAND_OFF_DELAY) && hasTimeForAwaitedWork(entity.shard()))
                 || (isOverdue && !isAwaited(entity.name()))
-                || (isOverdue && entity.isWorking() && entity.shard().stoppingForNanos() < MAX_AWAITED_WORK_NANOS);
+                || (isOverdue && entity.isWorking() && hasTimeForAwaitedWork(entity.shard()));
+    }
+
+    /** With another second for the last replies, the shard moves before other asks reach their default timeout. */
+    private static boolean hasTimeForAwaitedWork(ShardContext shard) {
+        return shard.stoppingForNanos() < shard.deadlines().awaitedWork().toNanos();
     }
 
     public boolean covers(RequestDelivery delivery) {

@@ -64,6 +64,24 @@ public class Turn {
         return false;
     }
 
+    /** Returns whether the input is an ask that is tried ahead of a blocked tell, so that it must not write. */
+    final boolean isPassing() {
+        Backlog backlog = instance.mailbox().backlogIfPresent();
+        return backlog != null && backlog.isPassing(input);
+    }
+
+    /**
+     * Returns whether the input has to wait while the outbox is full. A tell that cannot move with its stopping shard
+     * does not, because it would be lost, whereas its messages can wait in the store.
+     */
+    final boolean waitsForRoom() {
+        Backlog backlog = instance.mailbox().backlogIfPresent();
+        return isFromCaller()
+                && !(backlog != null
+                        && replyTo().isOneWay()
+                        && backlog.isOverdue(instance.mailbox().platform().nanoTime()));
+    }
+
     public ReplyTo replyTo() {
         return ReplyTo.IGNORE;
     }

@@ -70,7 +70,12 @@ final class TurnRunner {
 
     private void requireLease(Turn turn) {
         if (!mailbox.hasLease()) {
-            refuseWithoutLease(turn, "the handler's result was discarded");
+            if (turn instanceof RequestTurn request && request.canAwaitLease()) {
+                end(turn, Result.REFUSED, null);
+                turn.putBack();
+            } else {
+                refuseWithoutLease(turn, "the handler's result was discarded");
+            }
             throw new EntityFailure(
                     mailbox, new IllegalStateException("its node lost its lease while a handler was running"), false);
         }

@@ -34,7 +34,7 @@ final class WriteEncoder {
             typeContext.rollout().onCall();
         }
         if (effect instanceof BehaviorOutput.Persist persist) {
-            if (turn.isFromCaller() && instance.mailbox().holdsErasingTell()) {
+            if (turn instanceof RequestTurn && instance.mailbox().holdsErasingTell()) {
                 throw new ErasureHeldException("a consumer may need its events, and later writes wait behind it");
             }
             List<Object> toApply = typeContext.protocol().detachFromState(persist.events());
@@ -55,6 +55,16 @@ final class WriteEncoder {
                             () -> prepareFullDeliveryState(turn))
                     : storage.persist(List.of(), RequestContext.empty(), () -> prepareDeliveryChanges(turn, List.of()));
         }
+        Backlog backlog = instance.mailbox().backlogIfPresent();
+        if (backlog != null && effect instanceof BehaviorOutput.DeferReply && backlog.isPassing(turn.input())) {
+            backlog.onPassedWithoutReply();
+        }
+        if (backlog != null && effect instanceof BehaviorOutput.Erase) {
+            requireOwnTurn(turn);
+            if (backlog.mustNotErase(turn.input())) {
+                throw new WriteBlockedException("a later message has changed it", true, () -> true);
+            }
+        }
         DeliveryTracker tracker = instance.trackerIfPresent();
         if (effect instanceof BehaviorOutput.Erase
                 && tracker != null
@@ -66,6 +76,12 @@ final class WriteEncoder {
         return null;
     }
 
+    private static void requireOwnTurn(Turn turn) {
+        if (turn.isPassing()) {
+            throw new WriteBlockedException("an earlier tell is waiting for its outbox", false, () -> true);
+        }
+    }
+
     /**
      * Returns the changes to the delivery state that this write must store, after checking that all releases can read
      * them. Applies the events as late as possible.
@@ -74,6 +90,7 @@ final class WriteEncoder {
         EntityInstance instance = turn.instance();
         EntityTypeContext typeContext = instance.typeContext();
         EntityBehavior behavior = instance.behavior();
+        requireOwnTurn(turn);
         String trace = turn.observation().beginWrite();
         if (!behavior.pendingDeliveryEntries().isEmpty()) {
             typeContext.requireJournalFence();
@@ -95,7 +112,7 @@ final class WriteEncoder {
         DeliveryRecord changes = tracker.prepareWrite(
                 behavior,
                 typeContext.environment().now(),
-                turn.isFromCaller(),
+                turn.waitsForRoom(),
                 turn.unrepeatableRequest(),
                 trace,
                 () -> applyEvents(turn, events));

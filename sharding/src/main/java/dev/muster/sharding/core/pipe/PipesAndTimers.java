@@ -13,7 +13,6 @@ import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.FeatureInput;
 import dev.muster.sharding.core.entity.RequestTurn;
-import dev.muster.sharding.core.entity.ShardContext;
 import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
@@ -262,7 +261,8 @@ public final class PipesAndTimers implements EntityFeature {
         long deadlineNanos =
                 mailbox.entities().typeContext().settings().stopDeadline().toNanos();
         return mailbox.shard().stoppingForNanos()
-                        < deadlineNanos + Math.max(deadlineNanos, ShardContext.HAND_OFF_GRACE_NANOS)
+                        < deadlineNanos
+                                + Math.max(deadlineNanos, mailbox.shard().graceNanos())
                 && pendingPipes().stream().anyMatch(NodePipeSink::isAbandoned);
     }
 
@@ -368,7 +368,7 @@ public final class PipesAndTimers implements EntityFeature {
     }
 
     private boolean isInTimeForMove() {
-        return !mailbox.shard().isStopping() || waitedNanos() < ShardContext.HAND_OFF_GRACE_NANOS;
+        return !mailbox.shard().isStopping() || waitedNanos() < mailbox.shard().graceNanos();
     }
 
     /** Thread safe. */

@@ -7,6 +7,7 @@ import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.core.entity.MeteredMailbox;
 import dev.muster.sharding.core.entity.ShardContext;
 import dev.muster.sharding.core.entity.SiblingWaits;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.outbox.DeliveryProgress;
 import dev.muster.sharding.core.outbox.MessageRelay;
@@ -63,11 +64,12 @@ public final class ShardHost {
     }
 
     /** Creates the host for a shard whose owner actor has started the given ownership epoch. */
-    public ShardHost(LocalEntities entities, long epoch, ActorRef ownerActor) {
+    public ShardHost(LocalEntities entities, HandOffDeadlines deadlines, long epoch, ActorRef ownerActor) {
         this.entities = entities;
         this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
         this.shard = new ShardContext(
                 entities,
+                deadlines,
                 ownerActor,
                 List.of(
                         MessageRelay.type(deliveryProgress),

@@ -42,6 +42,7 @@ public final class ShardingStats implements Extension {
     public final LongAdder tellsAwaitingLease = new LongAdder();
 
     public final LongAdder tellsAwaitingStore = new LongAdder();
+    public final LongAdder tellsAwaitingOutbox = new LongAdder();
     public final LongAdder tellsAwaitingRollout = new LongAdder();
 
     /** Requests that arrived at a node that no longer hosted their shard. */

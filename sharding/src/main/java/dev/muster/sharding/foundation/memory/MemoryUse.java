@@ -7,11 +7,11 @@ public enum MemoryUse {
     /** Requests that wait for their entity, and the writes in progress. */
     QUEUED,
     /**
-     * Requests that wait for a full outbox or an erasure. They are separate, so that they cannot crowd out the messages
+     * Asks that wait for a full outbox or an erasure. They are separate, so that they cannot crowd out the messages
      * that they wait for.
      */
     BLOCKED,
-    /** Tells that wait for a lease, the store or a rollout, which can take minutes. */
+    /** Tells that wait for a lease, the store, a rollout or an outbox, which can take minutes. */
     WAITING_TELLS,
     /** Entities that are being activated. */
     ACTIVATIONS,

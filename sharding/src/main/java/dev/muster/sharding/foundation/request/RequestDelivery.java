@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param context the sender's context
  * @param purpose what the sender has declared about a request without a key
  * @param sender the entity that has sent the request, if any; it is not sent to other nodes
+ * @param senderStay identifies the time that this entity's shard has spent on the sending node, so that a later owner
+ *     can find out whether the entity has left since; {@link #NO_STAY} if the sender is no entity
  */
 public record RequestDelivery(
         String entityType,
@@ -32,7 +34,13 @@ public record RequestDelivery(
         int payloadBytes,
         RequestContext context,
         Purpose purpose,
-        @Nullable EntityName sender) {
+        @Nullable EntityName sender,
+        int senderStay) {
+
+    public static final int NO_STAY = 0;
+
+    /** The stay in a request that a former owner forwards. It has ended, whichever node the request comes from. */
+    public static final int ENDED_STAY = Integer.MAX_VALUE;
     /** Why a request is sent. */
     public enum Purpose {
         CALL,
@@ -74,7 +82,8 @@ public record RequestDelivery(
                 payloadBytes,
                 RequestContext.empty(),
                 Purpose.CALL,
-                null);
+                null,
+                NO_STAY);
     }
 
     /** Creates a delivery for a request that is encoded or has no large components. */
@@ -110,26 +119,70 @@ public record RequestDelivery(
 
     public RequestDelivery withReplyTo(ReplyTo newReplyTo) {
         return new RequestDelivery(
-                entityType, entityId, request, newReplyTo, key, trace, payloadBytes, context, purpose, sender);
+                entityType,
+                entityId,
+                request,
+                newReplyTo,
+                key,
+                trace,
+                payloadBytes,
+                context,
+                purpose,
+                sender,
+                senderStay);
     }
 
     RequestDelivery withKey(DeliveryKey newKey) {
         return new RequestDelivery(
-                entityType, entityId, request, replyTo, newKey, trace, payloadBytes, context, purpose, sender);
+                entityType,
+                entityId,
+                request,
+                replyTo,
+                newKey,
+                trace,
+                payloadBytes,
+                context,
+                purpose,
+                sender,
+                senderStay);
     }
 
     public RequestDelivery withPurpose(Purpose newPurpose) {
         return newPurpose == purpose
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, newPurpose, sender);
+                        entityType,
+                        entityId,
+                        request,
+                        replyTo,
+                        key,
+                        trace,
+                        payloadBytes,
+                        context,
+                        newPurpose,
+                        sender,
+                        senderStay);
     }
 
     public RequestDelivery withSender(@Nullable EntityName newSender) {
-        return Objects.equals(newSender, sender)
+        return withSender(newSender, senderStay);
+    }
+
+    public RequestDelivery withSender(@Nullable EntityName newSender, int stay) {
+        return Objects.equals(newSender, sender) && stay == senderStay
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, context, purpose, newSender);
+                        entityType,
+                        entityId,
+                        request,
+                        replyTo,
+                        key,
+                        trace,
+                        payloadBytes,
+                        context,
+                        purpose,
+                        newSender,
+                        stay);
     }
 
     public boolean isTell() {
@@ -148,7 +201,17 @@ public record RequestDelivery(
         return newContext.isEmpty() && context.isEmpty()
                 ? this
                 : new RequestDelivery(
-                        entityType, entityId, request, replyTo, key, trace, payloadBytes, newContext, purpose, sender);
+                        entityType,
+                        entityId,
+                        request,
+                        replyTo,
+                        key,
+                        trace,
+                        payloadBytes,
+                        newContext,
+                        purpose,
+                        sender,
+                        senderStay);
     }
 
     /** Returns what the memory budget is charged while this request waits. */

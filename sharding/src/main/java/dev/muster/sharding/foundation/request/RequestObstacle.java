@@ -35,7 +35,7 @@ public enum RequestObstacle {
     /** Nobody would pass the request on, so it waits for its turn here. */
     NO_NEXT_OWNER(Fate.WAITS, Fate.WAITS),
 
-    /** The shard is moving, and the sender's node was removed. */
+    /** The shard is moving, and the sender's node was removed, or the sending entity has left that node. */
     SENDER_GONE(Fate.MOVES, Fate.REFUSED),
 
     /** The node was downed, or has used up the time for its leave. */
@@ -57,6 +57,8 @@ public enum RequestObstacle {
     /** The same, but no rollout is in progress that could change it. */
     RELEASE_WITHDRAWN(Fate.REFUSED, Fate.REFUSED),
 
+    /** The outbox is full, or an erasure waits for messages in flight. An ask waits until its timeout. */
+    OUTBOX(Fate.WAITS, Fate.WAITS),
     RESTART_BACKOFF(Fate.WAITS, Fate.REFUSED),
 
     /** The entity's own code or data keeps it from starting, or its handlers never succeed. */

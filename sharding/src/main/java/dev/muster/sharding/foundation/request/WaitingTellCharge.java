@@ -40,6 +40,10 @@ public final class WaitingTellCharge {
         return count;
     }
 
+    public long bytes() {
+        return bytes;
+    }
+
     public boolean hasRoomFor(long moreBytes) {
         return bytes + moreBytes <= room(budget);
     }
@@ -52,6 +56,7 @@ public final class WaitingTellCharge {
             case NO_LEASE -> counters.tellsAwaitingLease;
             case STORE_FAILED -> counters.tellsAwaitingStore;
             case ROLLOUT -> counters.tellsAwaitingRollout;
+            case OUTBOX -> counters.tellsAwaitingOutbox;
             default -> throw new AssertionError(reason + " has no gauge");
         };
         gauge.add(tellCount);

@@ -52,7 +52,7 @@ public interface SimulatedApplication {
 
     /** Returns the sender of a node's outbox messages. */
     default OutboxSender outboxSender(SimulatedNode node) {
-        return new ShardedOutboxSender(node);
+        return new ShardedOutboxSender(node.sendingDirectory());
     }
 
     /** Handles a command to a shard's wake-up schedule in place of that schedule, or returns false. */

@@ -310,7 +310,7 @@ public final class SimulatedCluster implements AutoCloseable {
 
     @Nullable
     SimulatedNode findRunningNode(int index) {
-        return positions.get(index).node;
+        return index < positions.size() ? positions.get(index).node : null;
     }
 
     /** Returns whether a node is down, paused or without a lease, or a replaced one is still running. */

@@ -349,6 +349,26 @@ public final class SimulatedNode
         routing = directory;
     }
 
+    /** Returns the gateways for this node's outboxes, which follow a later {@link #routeThrough}. */
+    EntityGateway.Directory sendingDirectory() {
+        return new EntityGateway.Directory() {
+            @Override
+            public @Nullable EntityGateway gateway(String typeName) {
+                return routing.gateway(typeName);
+            }
+
+            @Override
+            public boolean isHostedByAnyMember(String typeName) {
+                return routing.isHostedByAnyMember(typeName);
+            }
+
+            @Override
+            public boolean isRetired(String typeName) {
+                return routing.isRetired(typeName);
+            }
+        };
+    }
+
     private EntityGateway sendingGateway(Class<?> type) {
         return Objects.requireNonNull(routing.gateway(typeNameOf(type)));
     }

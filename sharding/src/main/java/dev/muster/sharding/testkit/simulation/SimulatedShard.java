@@ -245,7 +245,7 @@ public final class SimulatedShard {
 
     /** Takes the place of the production owner actor. It has no senders to wait for, because the shard holds for them. */
     private final class OwnerActor extends AbstractActorWithTimers implements ShardStopper.Owner {
-        private final ShardHost ownHost = new ShardHost(entities, 1, getSelf());
+        private final ShardHost ownHost = new ShardHost(entities, HandOffDeadlines.DEFAULT, 1, getSelf());
         private final ShardStorageActors storageActors =
                 new ShardStorageActors(getContext(), getTimers(), typeContext.protocol(), node.index(), ownHost);
         private final ShardStopper stopper =

@@ -60,6 +60,32 @@ class NodeLeaveTest {
     }
 
     @Test
+    void the_last_node_pauses_its_outboxes_only_when_no_tell_waits_for_them() {
+        first.hasEntity = true;
+        first.hasTellsAwaitingOutbox = true;
+        first.begin();
+
+        run(Duration.ofSeconds(20));
+        assertThat(first.leave.view().admits(Origin.STORED_MESSAGE, List.of())).isTrue();
+        first.hasTellsAwaitingOutbox = false;
+        run(Duration.ofSeconds(5));
+
+        assertThat(first.leave.view().admits(Origin.STORED_MESSAGE, List.of())).isFalse();
+    }
+
+    @Test
+    void a_node_with_waiting_tells_waits_for_its_lease_until_the_budget_ends() {
+        first.hasEntity = true;
+        first.hasLease = false;
+        first.hasWaitingTells = true;
+        first.begin();
+
+        run(BUDGET.minusSeconds(6));
+
+        assertThat(first.leave.view().hasReached(Phase.CLOSING)).isFalse();
+    }
+
+    @Test
     void nodes_that_leave_together_hand_nothing_to_each_other() {
         FakeNode second = new FakeNode();
         first.begin();
@@ -80,7 +106,8 @@ class NodeLeaveTest {
         busy.begin();
 
         run(Duration.ofSeconds(30));
-        assertThat(first.leave.view().reopensShardsFor(TYPE, busy.id, first.id)).isTrue();
+        assertThat(first.leave.view().reopensShardsFor(TYPE, busy.id, first.id, false))
+                .isTrue();
 
         busy.hasEntity = false;
         run(MOMENT);
@@ -138,6 +165,8 @@ class NodeLeaveTest {
     }
 
     private final class FakeNode implements NodeLeave.Conditions {
+        boolean hasWaitingTells;
+        boolean hasTellsAwaitingOutbox;
         final NodeId id = new NodeId("host", nodes.size() + 1, 1);
         final NodeLeave leave = new NodeLeave(HandOffDeadlines.DEFAULT, BUDGET);
         final List<Output> outputs = new ArrayList<>();
@@ -239,6 +268,16 @@ class NodeLeaveTest {
         @Override
         public boolean hasUndeliveredWork() {
             return false;
+        }
+
+        @Override
+        public boolean hasWaitingTells() {
+            return hasWaitingTells;
+        }
+
+        @Override
+        public boolean hasTellsAwaitingOutbox() {
+            return hasTellsAwaitingOutbox;
         }
 
         @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.ShardingSettings;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
@@ -65,7 +66,8 @@ final class ConsistentHashAllocationTest {
                 system,
                 new ShardingSettings(SHARDS, 3),
                 "Cart",
-                new ShardBalancing(system.settings().config(), (address, type) -> {}, type -> false),
+                new ShardBalancing(
+                        system.settings().config(), HandOffDeadlines.DEFAULT, (address, type) -> {}, type -> false),
                 leaving -> CompletableFuture.completedFuture(
                         leaving.values().stream().flatMap(Collection::stream).toList()));
     }

@@ -7,7 +7,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MoveTurnsTest {
-    private final MoveTurns turns = new MoveTurns();
+    private final MoveTurns turns = new MoveTurns(HandOffDeadlines.DEFAULT);
 
     @Test
     void all_types_move_from_the_same_host() {

@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -126,7 +127,8 @@ class PlacementGroupTest {
     }
 
     private static ShardBalancing newCoordinator() {
-        ShardBalancing created = new ShardBalancing(ConfigFactory.load(), (address, type) -> {}, type -> false);
+        ShardBalancing created = new ShardBalancing(
+                ConfigFactory.load(), HandOffDeadlines.DEFAULT, (address, type) -> {}, type -> false);
         created.placeTogether(TYPES, POLICY);
         return created;
     }

@@ -9,6 +9,7 @@ import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
 import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -22,8 +23,8 @@ import org.junit.jupiter.api.Test;
 
 class HandOffCoordinatorTest {
     private final NavigableMap<String, PrepareHandOff> asked = new ConcurrentSkipListMap<>();
-    private final HandOffCoordinator handOffs =
-            new HandOffCoordinator("T", NodeThreads.standalone("test"), Runnable::run, asked::put);
+    private final HandOffCoordinator handOffs = new HandOffCoordinator(
+            "T", HandOffDeadlines.DEFAULT, NodeThreads.standalone("test"), Runnable::run, asked::put);
     private final CompletableFuture<Collection<ShardId>> result = handOffs.prepare(
                     Map.of("a:1", new TreeSet<>(shards(1, 2)), "b:1", new TreeSet<>(shards(3))))
             .toCompletableFuture();

@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.sharding.cluster.handoff.LeaveView;
 import dev.muster.sharding.cluster.transport.StreamTransport;
+import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorRef;
@@ -17,7 +18,7 @@ public final class RoutingAccess {
 
     public static ShardingNode startNode(
             ExtendedActorSystem system, ClusterAccess cluster, StreamTransport transport, AskRegistry asks) {
-        return new ShardingNode(system, cluster, transport, asks);
+        return new ShardingNode(system, cluster, transport, asks, HandOffDeadlines.DEFAULT);
     }
 
     public static Props ownerProps(EntityRegion region) {

@@ -251,7 +251,7 @@ class StreamsTest {
         while (streams.offer(1, 1, tell("c1", 1))) {
             taken++;
         }
-        streams.flush("Counter", 1, 1, 7);
+        streams.flush(new StreamItem.FlushMarker("Counter", 1, 1, 7));
         assertThat(taken).isBetween(OutboundStream.MAX_QUEUED, OutboundStream.MAX_QUEUED + 1024);
         assertThat(left.tallies.streamOverflows.sum()).isEqualTo(1);
         assertThat(streams.hasUnsentFlush("Counter", 1)).isTrue();
@@ -308,7 +308,7 @@ class StreamsTest {
         });
 
         IntStream.range(0, 1_000).forEach(by -> left.streamsTo(right).offer(1, 1, tell("c1", by)));
-        left.streamsTo(right).flush("Counter", 1, 1, 1);
+        left.streamsTo(right).flush(new StreamItem.FlushMarker("Counter", 1, 1, 1));
         await(() -> behind.size() == OutboundStreams.PER_NODE);
 
         assertThat(behind).containsValue(1_000);

@@ -65,20 +65,31 @@ class BacklogTest {
     }
 
     @Test
-    void tells_are_dropped_only_while_the_backlog_makes_no_progress() {
-        blocked(tell("Pay"));
-        RequestDelivery second = add(tell("Pay"), 0);
-        hasRoom = true;
-        pollAt(4 * SECOND);
-        assertThat(pollAt(4 * SECOND)).isSameAs(second);
-        hasRoom = false;
-        backlog.block("full", false, () -> hasRoom);
+    void a_blocked_tell_outlasts_every_timeout_and_the_grace_period() {
+        RequestDelivery tell = blocked(tell("Pay"));
+        backlog.startHandOffGracePeriod(2 * SECOND);
 
-        pollAt(8 * SECOND);
+        assertThat(pollAt(SECOND)).isNull();
+        assertThat(pollAt(3600 * SECOND)).isSameAs(tell);
+        assertThat(backlog.isOverdue(3600 * SECOND)).isTrue();
         assertThat(failures).isEmpty();
+    }
 
-        pollAt(9 * SECOND);
-        assertThat(failures).containsOnlyKeys(second);
+    @Test
+    void a_read_that_passes_a_blocked_tell_fails_only_the_asks_ahead_of_it() {
+        RequestDelivery tell = blocked(tell("Pay"));
+        RequestDelivery write = add(ask("Note", 60), 0);
+        RequestDelivery read = add(ask("Get", 4), 0);
+        assertThat(pollAt(2 * SECOND)).isSameAs(write);
+        backlog.block("it would write", false, () -> true);
+
+        assertThat(backlog.poll(2 * SECOND)).isSameAs(read);
+        assertThat(backlog.isPassing(read)).isTrue();
+        assertThat(backlog.poll(2 * SECOND)).isNull();
+
+        assertThat(failures).containsOnlyKeys(write);
+        hasRoom = true;
+        assertThat(backlog.poll(2 * SECOND)).isSameAs(tell);
     }
 
     @Test
@@ -125,7 +136,7 @@ class BacklogTest {
     void a_moving_shard_fails_the_blocked_request_and_serves_the_others() {
         RequestDelivery stalled = blocked(ask("Pay", 60));
         RequestDelivery later = add(tell("Note"), 0);
-        backlog.startHandOffGracePeriod(0);
+        backlog.startHandOffGracePeriod(2 * SECOND);
         assertThat(pollAt(SECOND)).isNull();
 
         assertThat(pollAt(2 * SECOND)).isSameAs(later);
@@ -144,11 +155,12 @@ class BacklogTest {
     void the_size_in_bytes_follows_the_requests_that_remain() {
         RequestDelivery first = blocked(ask("Pay", 5));
         RequestDelivery second = add(tell("Note"), 0);
-        assertThat(backlog.bytes()).isEqualTo(first.estimatedBytes() + second.estimatedBytes());
+        assertThat(backlog.askBytes()).isEqualTo(first.estimatedBytes());
 
         backlog.removeIf(first::equals);
 
-        assertThat(backlog.bytes()).isEqualTo(second.estimatedBytes());
+        assertThat(backlog.askBytes()).isZero();
+        assertThat(backlog.tellBytes()).isEqualTo(second.estimatedBytes());
         assertThat(backlog.poll(0)).isSameAs(second);
     }
 

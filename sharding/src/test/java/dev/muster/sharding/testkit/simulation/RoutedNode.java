@@ -122,6 +122,13 @@ public final class RoutedNode implements ClusterAccess, NodeEndpoint {
         return RoutingAccess.shardOf(sharding.gateway(typeName), entityId);
     }
 
+    /** Starts all shards of a type, as the scan for dormant shards does for those that have stored work. */
+    public void startShards(String typeName) {
+        for (int shard = 0; shard < cluster.settings().shards(); shard++) {
+            receive(typeName, RoutingAccess.startMessage(shard), ActorRef.noSender());
+        }
+    }
+
     public boolean isRunning() {
         return process.isRunning();
     }
