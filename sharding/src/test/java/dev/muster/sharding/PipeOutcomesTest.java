@@ -197,6 +197,48 @@ class PipeOutcomesTest {
     }
 
     @Test
+    void a_result_does_not_reach_a_later_life_of_its_entity() {
+        job.await(new Job.Call());
+        move();
+        job.await(new Job.Erase());
+        job.await(new Job.Touch());
+        move();
+
+        calls.get(0).complete("paid");
+
+        assertThat(outcomes()).isEqualTo("");
+    }
+
+    @Test
+    void a_result_of_a_later_life_follows_its_entity() {
+        job.await(new Job.Touch());
+        job.await(new Job.Erase());
+        job.await(new Job.Touch());
+        move();
+        job.await(new Job.Call());
+        move();
+
+        calls.get(0).complete("paid");
+
+        assertThat(outcomes()).isEqualTo("paid");
+    }
+
+    @Test
+    void a_result_is_dropped_if_an_owner_in_between_has_finished_the_work() {
+        job.await(new Job.Call());
+        callsOnActivate = true;
+        move();
+        callsOnActivate = false;
+        calls.get(1).complete("second");
+        app.settle();
+        move();
+
+        calls.get(0).complete("first");
+
+        assertThat(outcomes()).isEqualTo("second");
+    }
+
+    @Test
     void results_outlast_an_outage_of_the_store() {
         for (int call = 0; call < 3; call++) {
             job.await(new Job.Call());

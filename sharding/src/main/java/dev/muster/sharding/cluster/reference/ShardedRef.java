@@ -469,10 +469,10 @@ public final class ShardedRef<E extends Entity<E>>
     }
 
     @Override
-    public RequestDelivery toPipeResult(Object request, RequestContext ofPipe, String trace) {
+    public RequestDelivery toPipeResult(Object request, RequestContext ofPipe, String trace, long pipeEpoch) {
         EntityTypeContext type = gateway.typeContext();
         return type.toDelivery(id, type.toLocalPayload(request), gateway.tellReplyTo(), null, trace)
-                .withPurpose(Purpose.PIPE_RESULT)
+                .withPurpose(new RequestDelivery.PipeResult(pipeEpoch))
                 .withContext(ofPipe);
     }
 

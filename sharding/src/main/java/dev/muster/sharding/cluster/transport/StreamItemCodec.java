@@ -62,8 +62,10 @@ public final class StreamItemCodec {
     private static final int MAX_KIND = 127;
     private static final int MAX_FINGERPRINT_BYTES = 1024;
     /** The purposes in the order of their wire codes. */
-    private static final List<Purpose> PURPOSES =
-            List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION, Purpose.PIPE_RESULT);
+    private static final List<Purpose> PURPOSES = List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION);
+
+    /** The code of the purpose that is followed by a pipe epoch. */
+    private static final int PIPE_RESULT = 3;
 
     private static final List<LeaveStatus.Stage> STAGES = List.of(LeaveStatus.Stage.values());
 
@@ -204,11 +206,11 @@ public final class StreamItemCodec {
     /** Returns whether a request without a key needs the fields that follow its timeout. */
     private static boolean hasPurposeOrStay(RequestDelivery delivery) {
         return delivery.key() == null
-                && (delivery.purpose() != Purpose.CALL || delivery.senderStay() != RequestDelivery.NO_STAY);
+                && (!delivery.purpose().equals(Purpose.CALL) || delivery.senderStay() != RequestDelivery.NO_STAY);
     }
 
     private static void writePurposeAndStay(RequestDelivery delivery, FrameWriter out) {
-        out.writeVarint(PURPOSES.indexOf(delivery.purpose()));
+        writePurpose(delivery.purpose(), out);
         if (delivery.senderStay() != RequestDelivery.NO_STAY) {
             out.writeVarint(delivery.senderStay());
         }
@@ -297,8 +299,19 @@ public final class StreamItemCodec {
         return in.hasMoreInSection(end) ? WireFields.readTrace(in) : TraceContext.NONE;
     }
 
+    private static void writePurpose(Purpose purpose, FrameWriter out) {
+        if (purpose instanceof RequestDelivery.PipeResult result) {
+            out.writeVarint(PIPE_RESULT).writeZigzag(result.epoch());
+        } else {
+            out.writeVarint(PURPOSES.indexOf(purpose));
+        }
+    }
+
     private static Purpose readPurpose(FrameReader in, int end) {
         long code = in.hasMoreInSection(end) ? in.readVarint() : 0;
+        if (code == PIPE_RESULT) {
+            return new RequestDelivery.PipeResult(in.readZigzag());
+        }
         return code > 0 && code < PURPOSES.size() ? PURPOSES.get((int) code) : Purpose.CALL;
     }
 

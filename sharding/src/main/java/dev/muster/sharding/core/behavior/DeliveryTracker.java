@@ -460,6 +460,11 @@ public final class DeliveryTracker {
         restore(new DeliveryRecord(0, List.of(), List.of(new EvictionWatermark(micros))));
     }
 
+    /** See {@link DeliveryState#endPipeEpoch}. */
+    public void endPipeEpoch() {
+        getOrCreateState().endPipeEpoch();
+    }
+
     private DeliveryState getOrCreateState() {
         if (deliveryState == null) {
             deliveryState = new DeliveryState(retention, seed);

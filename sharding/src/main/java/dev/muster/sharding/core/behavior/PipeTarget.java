@@ -10,7 +10,7 @@ public interface PipeTarget {
      *
      * @throws dev.muster.sharding.UnserializableMessage if the request cannot be sent to another node
      */
-    RequestDelivery toPipeResult(Object request, RequestContext context, String trace);
+    RequestDelivery toPipeResult(Object request, RequestContext context, String trace, long pipeEpoch);
 
     /**
      * Sends the tell, also while the node is leaving.

@@ -153,6 +153,9 @@ public sealed interface DeliveryEntry {
         }
     }
 
+    /** Makes the results of all earlier instances' pipes obsolete, because their work was started again or erased. */
+    record PipeEpoch(long number) implements DeliveryEntry {}
+
     /** Removes a reminder that has fired for the last time or was canceled. */
     record ReminderRemoved(String name) implements DeliveryEntry {}
 }

@@ -39,6 +39,9 @@ public final class DeliveryRecordCodec {
     /** A {@link DeliveryEntry.MessageErases} is stored as the removal of a reminder, which earlier releases ignore. */
     private static final String ERASING_PREFIX = "muster-erasing ";
 
+    /** So is a {@link DeliveryEntry.PipeEpoch}. */
+    private static final String PIPE_EPOCH_PREFIX = "muster-pipes ";
+
     private static final ReminderRemoved CONTEXT_MARK = new ReminderRemoved("");
     private static final String CONTEXT_PREFIX = "muster-context ";
     private static final String PROCESS_CONTEXT_PREFIX = "muster-process-context ";
@@ -224,6 +227,8 @@ public final class DeliveryRecordCodec {
             out.writeVarint(REMINDER_REMOVED).writeString(removal.name());
         } else if (entry instanceof DeliveryEntry.MessageErases erasing) {
             writeEntry(new ReminderRemoved(ERASING_PREFIX + erasing.number()), out);
+        } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
+            writeEntry(new ReminderRemoved(PIPE_EPOCH_PREFIX + epoch.number()), out);
         } else if (entry instanceof DeliveryEntry.RepliesArchived archived) {
             writeEntry(new ReminderRemoved(RepliesArchivedText.encode(archived)), out);
         } else {
@@ -272,9 +277,15 @@ public final class DeliveryRecordCodec {
         if (archived != null) {
             return archived;
         }
-        return name.startsWith(ERASING_PREFIX)
-                        && name.substring(ERASING_PREFIX.length()).matches("[0-9]{1,18}")
-                ? new DeliveryEntry.MessageErases(Long.parseLong(name.substring(ERASING_PREFIX.length())))
+        if (isMark(ERASING_PREFIX, name)) {
+            return new DeliveryEntry.MessageErases(Long.parseLong(name.substring(ERASING_PREFIX.length())));
+        }
+        return isMark(PIPE_EPOCH_PREFIX, name)
+                ? new DeliveryEntry.PipeEpoch(Long.parseLong(name.substring(PIPE_EPOCH_PREFIX.length())))
                 : new ReminderRemoved(name);
+    }
+
+    private static boolean isMark(String prefix, String name) {
+        return name.startsWith(prefix) && name.substring(prefix.length()).matches("[0-9]{1,18}");
     }
 }

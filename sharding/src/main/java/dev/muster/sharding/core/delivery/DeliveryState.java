@@ -35,6 +35,9 @@ public final class DeliveryState {
      */
     public static final String TOMBSTONE_REMINDER = "muster: process tombstone";
 
+    /** An epoch is random, because a count would start over after an erasure. It is stored with at most 18 digits. */
+    private static final long PIPE_EPOCH_BOUND = 1L << 56;
+
     private final ReplyRetention retention;
     private final long seed;
     private final int maxSenders;
@@ -43,6 +46,8 @@ public final class DeliveryState {
     private @Nullable Inbox inbox;
     private @Nullable Reminders reminders;
     private RequestContext processContext = RequestContext.empty();
+    private long pipeEpoch;
+    private boolean needsNewPipeEpoch;
 
     /**
      * Creates an empty state.
@@ -113,6 +118,9 @@ public final class DeliveryState {
             reminders.apply(entry);
         } else if (entry instanceof DeliveryEntry.ProcessContext) {
             processContext = entry.context();
+        } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
+            pipeEpoch = epoch.number();
+            needsNewPipeEpoch = false;
         } else {
             throw new AssertionError("unhandled " + entry);
         }
@@ -165,6 +173,16 @@ public final class DeliveryState {
                 : "its inbox has messages from " + inbox.senderCount() + " senders that may still resend them";
     }
 
+    /** Returns the stored {@link DeliveryEntry.PipeEpoch}, or 0. */
+    public long pipeEpoch() {
+        return pipeEpoch;
+    }
+
+    /** Makes the next write store a new {@link DeliveryEntry.PipeEpoch}. */
+    public void endPipeEpoch() {
+        needsNewPipeEpoch = true;
+    }
+
     /** Returns the context in which a process was started. */
     public RequestContext processContext() {
         return processContext;
@@ -198,6 +216,9 @@ public final class DeliveryState {
         }
         if (inbox != null) {
             entries.addAll(inbox.unstoredEvictions());
+        }
+        if (needsNewPipeEpoch) {
+            entries.add(new DeliveryEntry.PipeEpoch(1 + Math.floorMod(seed, PIPE_EPOCH_BOUND)));
         }
         RepliesArchived archive = replies == null ? null : replies.proposal();
         if (archive != null && !hasTombstone(newEntries)) {
@@ -273,6 +294,9 @@ public final class DeliveryState {
         }
         if (reminders != null) {
             entries.addAll(reminders.all());
+        }
+        if (pipeEpoch != 0) {
+            entries.add(new DeliveryEntry.PipeEpoch(pipeEpoch));
         }
         if (!processContext.isEmpty()) {
             entries.add(new DeliveryEntry.ProcessContext(processContext));

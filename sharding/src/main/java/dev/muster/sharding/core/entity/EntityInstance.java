@@ -10,6 +10,7 @@ import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.behavior.ProcessState;
 import dev.muster.sharding.core.behavior.StateGuard;
 import dev.muster.sharding.core.delivery.ArchiveLookup;
+import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.storage.EntityStorage;
@@ -127,6 +128,25 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     /** See {@link EntityStorage#isErased}. */
     public boolean isErased() {
         return storage.isErased();
+    }
+
+    /**
+     * Returns a number that changes when the results of earlier pipes become obsolete: with an erasure, and with the first
+     * write of an instance that has started their work again. Any thread may call this once the instance has stopped.
+     */
+    public long pipeEpoch() {
+        DeliveryState stored = tracker == null ? null : tracker.state();
+        return (stored == null ? 0 : stored.pipeEpoch()) + storage.erasedAtNr();
+    }
+
+    /** Ends the pipe epoch with the next write. A journal plugin may lack the atomic write that this needs. */
+    public void endPipeEpoch() {
+        TypeProtocol protocol = typeContext().protocol();
+        if (!behavior.resumesOwnWork()
+                && (protocol.isDurable()
+                        || (protocol.isEventSourced() && storage.store().hasFences()))) {
+            getOrCreateTracker().endPipeEpoch();
+        }
     }
 
     /** Returns the entity's entry in the wake-up schedule. Must not be called during the recovery. */
@@ -279,6 +299,8 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         for (BehaviorOutput output : turn.outputs()) {
             if (output instanceof BehaviorOutput.Send) {
                 featureFor(output); // Its handler may start the work of an earlier activation again.
+            } else if (output instanceof BehaviorOutput.Pipe) {
+                endPipeEpoch();
             }
         }
         mailbox.forEachFeature(feature -> feature.onActivated(turn.outputs()));

@@ -77,8 +77,8 @@ public final class RequestAdmission {
             instance.awaitArchive(delivery, key);
             return;
         }
-        if (delivery.isPipeResult()) {
-            handlePipeResult(delivery, instance);
+        if (delivery.purpose() instanceof RequestDelivery.PipeResult result) {
+            handlePipeResult(delivery, result.epoch(), instance);
             return;
         }
         String overloadReason = instance.behavior().overloadReason();
@@ -96,7 +96,8 @@ public final class RequestAdmission {
         if (delivery.key() instanceof WatchKey key) {
             instance.submit(new Poll(delivery, key, request));
         } else if (delivery.isFromCaller()) { // The check comes first, so that a refused caller gets no stored reply.
-            if ((delivery.purpose() == RequestDelivery.Purpose.SUPERVISION || passesCheck(delivery, request, instance))
+            if ((delivery.purpose().equals(RequestDelivery.Purpose.SUPERVISION)
+                            || passesCheck(delivery, request, instance))
                     && (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason))) {
                 newTurn(delivery, request, instance).handle(request);
             }
@@ -107,8 +108,10 @@ public final class RequestAdmission {
     }
 
     /** The entity has accepted this work earlier, so neither its check nor its limit of pipes applies. */
-    private void handlePipeResult(RequestDelivery delivery, EntityInstance instance) {
-        if (instance.isErased() || instance.mailbox().needs(EntityFeature.Need.ONLY_OWN_RESULTS)) {
+    private void handlePipeResult(RequestDelivery delivery, long epoch, EntityInstance instance) {
+        if (instance.isErased()
+                || epoch != instance.pipeEpoch()
+                || instance.mailbox().needs(EntityFeature.Need.ONLY_OWN_RESULTS)) {
             counters.undeliveredRequests.increment();
             return;
         }

@@ -134,6 +134,7 @@ public final class PipesAndTimers implements EntityFeature {
                 && !request.delivery().isPipeResult();
         if ((mayRestartByTimer && turn.input() instanceof TimerFired) || (mayRestartByTell && isTell)) {
             onWorkRestarted();
+            turn.instance().endPipeEpoch();
             mayRestartByTimer = false;
             mayRestartByTell = false;
         }

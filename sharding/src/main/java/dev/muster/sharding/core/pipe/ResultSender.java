@@ -47,7 +47,11 @@ record ResultSender(NodePipeSink pipe) {
     }
 
     RequestDelivery toTell(Object request) {
-        return target().toPipeResult(request, pipe.origin().context(), pipe.trace());
+        return target().toPipeResult(
+                        request,
+                        pipe.origin().context(),
+                        pipe.trace(),
+                        pipe.origin().instance().pipeEpoch());
     }
 
     void offer(RequestDelivery tell) {

@@ -263,6 +263,7 @@ final class StateStorage implements EntityStorage {
             if (isErased) {
                 instance.getOrCreateTracker()
                         .startNewGeneration(instance.behavior().now());
+                instance.getOrCreateTracker().endPipeEpoch();
             }
         });
     }

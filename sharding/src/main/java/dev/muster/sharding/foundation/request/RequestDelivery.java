@@ -42,15 +42,28 @@ public record RequestDelivery(
     /** The stay in a request that a former owner forwards. It has ended, whichever node the request comes from. */
     public static final int ENDED_STAY = Integer.MAX_VALUE;
     /** Why a request is sent. */
-    public enum Purpose {
-        CALL,
+    public sealed interface Purpose {
+        Purpose CALL = Ask.CALL;
+
         /** A read, which does not revive an erased entity. */
-        QUERY,
+        Purpose QUERY = Ask.QUERY;
+
         /** Muster's own supervision of a workflow, such as an operator's repair, which the entity's check does not see. */
-        SUPERVISION,
-        /** A tell with the outcome of a pipe that an earlier instance of the entity has started. */
-        PIPE_RESULT
+        Purpose SUPERVISION = Ask.SUPERVISION;
     }
+
+    private enum Ask implements Purpose {
+        CALL,
+        QUERY,
+        SUPERVISION
+    }
+
+    /**
+     * The purpose of a tell with the outcome of a pipe that an earlier instance of the entity has started.
+     *
+     * @param epoch the entity's pipe epoch when that instance stopped. The result is obsolete in any other
+     */
+    public record PipeResult(long epoch) implements Purpose {}
 
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
 
@@ -190,11 +203,11 @@ public record RequestDelivery(
     }
 
     public boolean isPipeResult() {
-        return purpose == Purpose.PIPE_RESULT;
+        return purpose instanceof PipeResult;
     }
 
     public boolean isQuery() {
-        return purpose == Purpose.QUERY;
+        return purpose == Ask.QUERY;
     }
 
     public RequestDelivery withContext(RequestContext newContext) {

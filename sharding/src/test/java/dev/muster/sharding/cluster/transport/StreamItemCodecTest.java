@@ -39,7 +39,7 @@ class StreamItemCodecTest {
     @Test
     void the_mark_of_a_pipe_result_follows_the_fields_of_a_tell_and_survives_a_hand_back() {
         RequestDelivery tell = ASK.withReplyTo(ReplyTo.IGNORE);
-        RequestDelivery result = tell.withPurpose(RequestDelivery.Purpose.PIPE_RESULT);
+        RequestDelivery result = tell.withPurpose(new RequestDelivery.PipeResult(-7));
         List<StreamItem.HandedBack> returned = new ArrayList<>();
         StreamItemCodec.Handler handler = (StreamItemCodec.Handler) Proxy.newProxyInstance(
                 StreamItemCodec.class.getClassLoader(),
@@ -49,8 +49,8 @@ class StreamItemCodecTest {
         StreamItemCodec.readReassembled(
                 StreamItemCodec.write(new StreamItem.HandedBack(1, 1, result, 0), null), handler);
 
-        assertThat(returned.get(0).delivery().isPipeResult()).isTrue();
-        assertThat(transmit(result).isPipeResult()).isTrue();
+        assertThat(returned.get(0).delivery().purpose()).isEqualTo(result.purpose());
+        assertThat(transmit(result).purpose()).isEqualTo(result.purpose());
         assertThat(transmit(tell).isPipeResult()).isFalse();
         assertThat(StreamItemCodec.write(new StreamItem.Request(1, 1, result), null)
                         .bytes())
