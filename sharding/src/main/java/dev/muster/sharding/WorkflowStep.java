@@ -213,7 +213,7 @@ public final class WorkflowStep<P, R> {
      *
      * @param maxAttempts the number of attempts, including the first; at least 1
      * @param firstBackoff the wait after the first failure, at least 1 ms. It doubles with each further failure, up to
-     *     one hour
+     *     30 minutes
      * @return this step
      * @throws IllegalArgumentException if an argument is out of range
      */

@@ -25,14 +25,16 @@ class KeyOwnershipTest {
     private final ClusterKit app = ClusterKit.of(
             ClusterKit.application()
                     .entity(Campaign.class, Campaign::new)
+                    .entity(Agent.class, Agent::new)
                     .entity(Purse.class, Purse::new)
+                    .entity(Donation.class, Donation::new)
                     .entity(Checkout.class, Checkout::new),
             1);
 
     static final class Campaign extends DurableEntity<Campaign, Long> {
         record Line(String item) {}
 
-        record Buy(long cents, List<Line> lines) implements Request<Campaign, Long> {}
+        record Buy(long cents, List<Campaign.Line> lines) implements Request<Campaign, Long> {}
 
         record Label(Set<String> tags, Map<String, Long> prices) implements Request<Campaign, Long> {}
 
@@ -44,7 +46,7 @@ class KeyOwnershipTest {
 
         Campaign() {
             super(0L);
-            on(Buy.class, buy -> save(state() + 1).thenReply(number -> number));
+            on(Campaign.Buy.class, buy -> save(state() + 1).thenReply(number -> number));
             on(Label.class, label -> save(state() + 1).thenReply(number -> number));
             on(Wait.class, wait -> replyLater(waiting));
             on(Draw.class, draw -> {
@@ -63,7 +65,8 @@ class KeyOwnershipTest {
             }
         }
 
-        record Buy(long cents, Optional<String> note, String currency, List<Line> lines)
+        record Buy(
+                long cents, Optional<String> note, String currency, List<String> coupons, List<NextCampaign.Line> lines)
                 implements Request<NextCampaign, Long> {
             Buy {
                 currency = currency == null ? "EUR" : currency;
@@ -72,7 +75,40 @@ class KeyOwnershipTest {
 
         NextCampaign() {
             super(0L);
-            on(Buy.class, buy -> save(state() + 1).thenReply(number -> number));
+            on(NextCampaign.Buy.class, buy -> save(state() + 1).thenReply(number -> number));
+        }
+    }
+
+    /** Buys for its caller, and repeats that when it is activated. */
+    static final class Agent extends DurableEntity<Agent, String> {
+        record Order() implements Request<Agent, Void> {}
+
+        record Bought(String outcome) implements Request<Agent, Void> {}
+
+        record Outcomes() implements Request<Agent, String> {}
+
+        Agent() {
+            super("");
+            on(Order.class, order -> {
+                startPurchase();
+                return done();
+            });
+            on(Bought.class, bought -> save(state() + bought.outcome() + " ").thenDone());
+            on(Outcomes.class, outcomes -> reply(state()));
+        }
+
+        private void startPurchase() {
+            pipe(
+                    entity(Campaign.class, "spring").once("k").ask(buy(500)),
+                    number -> new Bought(number.toString()),
+                    failure -> new Bought("refused"));
+        }
+
+        @Override
+        protected void onActivate() {
+            if (!state().isEmpty()) {
+                startPurchase();
+            }
         }
     }
 
@@ -82,6 +118,24 @@ class KeyOwnershipTest {
                     "pay",
                     plan -> call(key -> CompletableFuture.failedFuture(
                             EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.UNKNOWN, "reused"))));
+        }
+    }
+
+    /** Sends another amount with each attempt, and loses the reply of the first. */
+    static final class Donation extends Workflow<Donation, String> {
+        private long attempts;
+
+        Donation() {
+            step("pay", plan -> {
+                EntityRef<Purse> purse = entity(Purse.class, "p");
+                long cents = ++attempts;
+                return call(key -> purse.once(key).ask(new Purse.Deposit(cents)).thenApply(reply -> {
+                    if (cents == 1) {
+                        throw new IllegalStateException("the reply is lost");
+                    }
+                    return reply;
+                }));
+            });
         }
     }
 
@@ -129,6 +183,37 @@ class KeyOwnershipTest {
         assertRefused(() -> onceAs(RequestContext.empty()).await(buy(500)));
         assertRefused(() -> onceAs(ANN.with("correlation", "2")).await(buy(500)));
         assertThat(onceAs(ANN).await(buy(500))).isEqualTo(1);
+    }
+
+    @Test
+    void an_entity_resumes_a_callers_request_without_the_context_but_an_anonymous_caller_cannot() {
+        EntityRef<Agent> agent = app.entity(Agent.class, "a");
+        agent.withContext(ANN).await(new Agent.Order());
+        app.settle();
+        app.restart();
+        agent.await(new Agent.Outcomes());
+        app.settle();
+
+        agent.await(new Agent.Order());
+        app.settle();
+
+        assertThat(agent.await(new Agent.Outcomes())).isEqualTo("1 1 refused ");
+    }
+
+    @Test
+    void a_changed_retry_does_not_run_by_outlasting_the_retention() {
+        EntityRef<Purse> purse = app.entity(Purse.class, "p");
+        purse.once("k").await(new Purse.Deposit(5));
+        onceAs(ANN).await(buy(500));
+
+        for (int attempt = 0; attempt < 9; attempt++) {
+            app.advance(Duration.ofMinutes(20));
+            purse.await(new Purse.Deposit(1));
+            app.entity(Campaign.class, "spring").await(buy(1));
+
+            assertRefused(() -> purse.once("k").await(new Purse.Deposit(6)));
+            assertRefused(() -> onceAs(ANN).await(buy(900)));
+        }
     }
 
     @Test
@@ -195,10 +280,11 @@ class KeyOwnershipTest {
                 app.entity(NextCampaign.class, "spring").withContext(ANN).once("k");
         List<NextCampaign.Line> lines = List.of(new NextCampaign.Line("hat", "M"), new NextCampaign.Line("cap", "M"));
 
-        assertThat(once.await(new NextCampaign.Buy(500, Optional.empty(), "EUR", lines)))
+        assertThat(once.await(new NextCampaign.Buy(500, Optional.empty(), "EUR", List.of(), lines)))
                 .isEqualTo(1);
-        assertRefused(() -> once.await(new NextCampaign.Buy(900, Optional.empty(), "EUR", lines)));
-        assertRefused(() -> once.await(new NextCampaign.Buy(500, Optional.empty(), "USD", lines)));
+        assertRefused(() -> once.await(new NextCampaign.Buy(900, Optional.empty(), "EUR", List.of(), lines)));
+        assertRefused(() -> once.await(new NextCampaign.Buy(500, Optional.empty(), "USD", List.of(), lines)));
+        assertRefused(() -> once.await(new NextCampaign.Buy(500, Optional.empty(), "EUR", List.of("free"), lines)));
     }
 
     @Test
@@ -209,6 +295,16 @@ class KeyOwnershipTest {
         app.advance(Duration.ofSeconds(1));
 
         assertThat(checkout.await(Checkout.status()).phase()).isEqualTo(WorkflowStatus.Phase.RUNNING);
+    }
+
+    @Test
+    void a_stuck_workflow_does_not_outlast_the_key_of_its_call() {
+        EntityRef<Donation> donation = app.entity(Donation.class, "1");
+
+        donation.await(Donation.start("plan"));
+        app.advance(Duration.ofHours(5));
+
+        assertThat(donation.await(Donation.status()).phase()).isEqualTo(WorkflowStatus.Phase.STUCK);
     }
 
     @Test

@@ -206,6 +206,11 @@ public final class ShardedRef<E extends Entity<E>>
         return EntityRef.super.await(request);
     }
 
+    /** Returns whether the entity that has created this reference is calling it, and not for the sender of a request. */
+    boolean isUsedForOwnWork() {
+        return context == null && sender != null && sender.isDoingOwnWork();
+    }
+
     /** Throws before anything is sent if an entity is about to block on a request to itself. */
     void checkNoSelfDeadlock() {
         IllegalStateException deadlock =

@@ -163,14 +163,14 @@ public final class DeliveryTracker {
         return (outbox != null && outbox.size() > 0) || (reminders != null && reminders.firstDue(nowMillis) != null);
     }
 
-    /** Returns whether a message was answered, a sender removed from the inbox, or a reply archived since the last write. */
+    /** Returns whether a message was answered, a sender removed from the inbox, or a reply archived or renewed since the last write. */
     public boolean hasUnstoredProgress() {
         Outbox outbox = outbox();
         Inbox inbox = inbox();
         StoredReplies replies = replies();
         return (outbox != null && outbox.hasUnstoredSettlements())
                 || (inbox != null && inbox.hasUnstoredEvictions())
-                || (replies != null && replies.proposal() != null);
+                || (replies != null && replies.hasUnstoredChanges());
     }
 
     /** Returns the stored replies, or null if the entity has never had one. */

@@ -67,6 +67,7 @@ public final class EntityBehavior {
     private boolean hasBeenWatched;
     private String storedTypeName = "";
     private boolean isActivating;
+    private boolean isServingSender;
     private ActivationTell.@Nullable Withdrawal activationTellWithdrawal;
     private boolean isWaitingForbidden;
     private @Nullable Instant frozenNow;
@@ -336,6 +337,16 @@ public final class EntityBehavior {
                 && sideEffects.isInUserCode(Objects.requireNonNull(environment).currentThread())
                 && entityId.equals(id)
                 && type.getSimpleName().equals(handlers.typeName());
+    }
+
+    /** Declares whether the current handler runs for another sender's request. */
+    public void setServingSender(boolean isServing) {
+        isServingSender = isServing;
+    }
+
+    /** Returns whether the caller is {@code onActivate}, or the handler of a timer, a reminder, a pipe or an own tell. */
+    public boolean isDoingOwnWork() {
+        return sideEffects.isInUserCode(Objects.requireNonNull(environment).currentThread()) && !isServingSender;
     }
 
     /** Returns the flag that makes later instances ignore the tells of this one's {@code onActivate} to itself. */

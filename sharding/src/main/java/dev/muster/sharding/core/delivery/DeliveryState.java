@@ -242,7 +242,8 @@ public final class DeliveryState {
                 entries.add(entry);
             }
         }
-        return new DeliveryRecord(0, newReplies, entries);
+        return new DeliveryRecord(
+                0, replies == null || hasTombstone(newEntries) ? newReplies : replies.withRenewed(newReplies), entries);
     }
 
     /** Drops the replies whose retention time has passed. */

@@ -49,6 +49,8 @@ public final class StoredReplies {
 
     private static final long MAX_TOTAL_BYTES = 16L * ReplyRetention.MAX_BYTES;
 
+    private static final int RENEWALS_PER_RETENTION = 10;
+
     private final ReplyRetention retention;
 
     /** The replies by key, oldest first. All that are archived are older than the others. */
@@ -56,6 +58,10 @@ public final class StoredReplies {
 
     private final Map<String, StoredReply> unarchived = new LinkedHashMap<>();
     private @Nullable StoredReply lastArchived;
+
+    /** The renewed replies that no write has stored yet. */
+    private Map<String, StoredReply> renewed = Map.of();
+
     private long totalBytes;
     private long evictedBeforeMillis;
     private long lostBeforeMillis;
@@ -88,6 +94,9 @@ public final class StoredReplies {
     void apply(DeliveryRecord stored, @Nullable RepliesArchived archive) {
         evictedBeforeMillis = Math.max(evictedBeforeMillis, stored.evictedBeforeMillis());
         stored.replies().forEach(this::add);
+        if (!renewed.isEmpty()) {
+            stored.replies().forEach(reply -> renewed.remove(reply.key().text()));
+        }
         if (archive == null) {
             lostBeforeMillis = Math.max(lostBeforeMillis, stored.evictedBeforeMillis());
             return;
@@ -100,6 +109,30 @@ public final class StoredReplies {
             markArchivedUpTo(last);
         }
         evictExcess();
+    }
+
+    /**
+     * Restarts the retention of a reply whose key has just been refused, unless the reply is recent. A caller that keeps
+     * retrying with changed contents would otherwise succeed when the key expires, and so run its request twice.
+     */
+    public void renew(StoredReply reply, long nowMillis) {
+        if (nowMillis - reply.repliedAtMillis() > retention.maxAge().toMillis() / RENEWALS_PER_RETENTION) {
+            StoredReply again = new StoredReply(reply.key(), reply.requestName(), nowMillis, reply.answer());
+            add(again);
+            renewed = renewed.isEmpty() ? new LinkedHashMap<>() : renewed;
+            renewed.put(again.key().text(), again);
+        }
+    }
+
+    /** Returns the replies that the next write has to store, which are the renewed ones and then the new ones. */
+    List<StoredReply> withRenewed(List<StoredReply> newReplies) {
+        return renewed.isEmpty()
+                ? newReplies
+                : Stream.concat(renewed.values().stream(), newReplies.stream()).toList();
+    }
+
+    public boolean hasUnstoredChanges() {
+        return proposal != null || !renewed.isEmpty();
     }
 
     private void add(StoredReply storedReply) {

@@ -4,6 +4,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import java.util.List;
@@ -44,7 +45,10 @@ public final class ReleaseGate {
      */
     static void checkReply(EntityTypeContext typeContext, DeliveryRecord changes, @Nullable Class<?> requestType) {
         if (requestType != null && typeContext.rollout().hasOtherReleases()) {
-            changes.replies().forEach(storedReply -> checkReply(typeContext, requestType, storedReply.answer()));
+            String requestName = WireNames.nameOf(requestType); // Renewed replies may be those of other requests.
+            changes.replies().stream()
+                    .filter(storedReply -> storedReply.requestName().equals(requestName))
+                    .forEach(storedReply -> checkReply(typeContext, requestType, storedReply.answer()));
             for (DeliveryEntry entry : changes.entries()) {
                 if (entry instanceof DeliveryEntry.HandledMessage handled) {
                     checkReply(typeContext, requestType, handled.answer());

@@ -243,6 +243,10 @@ public final class RequestAdmission {
                 instance.behavior().handlers(),
                 instance.mailbox().platform().currentTimeMillis());
         if (verdict instanceof KeyedRequests.Answer answer) {
+            if (answer.reused() != null) {
+                Objects.requireNonNull(instance.getOrCreateTracker().replies())
+                        .renew(answer.reused(), instance.mailbox().platform().currentTimeMillis());
+            }
             delivery.replyTo().replyEncoded(answer.reply());
         }
         if (parked != null) {

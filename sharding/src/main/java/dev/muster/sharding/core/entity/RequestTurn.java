@@ -13,6 +13,7 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.InboxNotice.Challenge;
@@ -201,10 +202,19 @@ public final class RequestTurn extends Turn {
     }
 
     private List<BehaviorOutput> receive(Object request) {
+        instance().behavior().setServingSender(!isOwnWork());
         List<BehaviorOutput> result = callHandler(request);
         hasActedOutside = instance().behavior().sideEffects().hasActedOutside();
         hasSentRequest = instance().behavior().sideEffects().hasSentRequest();
         return result;
+    }
+
+    private boolean isOwnWork() {
+        EntityName sender = delivery.sender();
+        return delivery.isPipeResult()
+                || (sender != null
+                        && sender.id().equals(delivery.entityId())
+                        && sender.type().equals(delivery.entityType()));
     }
 
     private List<BehaviorOutput> callHandler(Object request) {

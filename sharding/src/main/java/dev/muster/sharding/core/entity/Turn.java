@@ -103,6 +103,7 @@ public class Turn {
     /** Adopts the context of the input, unless a process handles it in its own. The class is null for a callback. */
     final void enterContext(@Nullable Class<?> request, RequestContext ofInput) {
         context = instance.behavior().handlers().chooseContext(request, ofInput);
+        instance.behavior().setServingSender(false);
     }
 
     /** Runs user code in the turn's context and span. */

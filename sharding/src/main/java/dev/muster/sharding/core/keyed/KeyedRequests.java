@@ -59,7 +59,12 @@ public record KeyedRequests(TypeProtocol protocol) {
     /** An {@link Answer} or an {@link Action}. */
     public sealed interface Verdict {}
 
-    public record Answer(EncodedReply reply) implements Verdict {}
+    /** An answer without a handler. It has the stored reply whose key the copy has reused, if that is why it is refused. */
+    public record Answer(EncodedReply reply, @Nullable StoredReply reused) implements Verdict {
+        public Answer(EncodedReply reply) {
+            this(reply, null);
+        }
+    }
 
     public enum Action implements Verdict {
         JOIN_PARKED,
@@ -124,8 +129,10 @@ public record KeyedRequests(TypeProtocol protocol) {
             StoredReply reply = stored == null ? null : stored.findStoredReply(key);
             reply = reply == null ? known.archived().reply() : reply;
             if (reply != null) {
-                return unlessReused(
-                        new Answer(reply.answer()), reply.key(), reply.requestName(), copy, request, handlers);
+                Answer first = new Answer(reply.answer());
+                return first.equals(unlessReused(first, reply.key(), reply.requestName(), copy, request, handlers))
+                        ? first
+                        : new Answer(keyReused(copy, key), reply);
             }
             if (key.isForRejoin() && !handlers.isRepeatedStart(request)) {
                 return new Answer(EncodedReply.failure(

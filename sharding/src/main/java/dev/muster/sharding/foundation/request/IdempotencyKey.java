@@ -70,9 +70,10 @@ public record IdempotencyKey(
      *
      * @throws dev.muster.sharding.UnserializableMessage if the request cannot be encoded
      */
-    public IdempotencyKey forRequest(TypeProtocol protocol, Object request, RequestContext context, long principal) {
+    public IdempotencyKey forRequest(
+            TypeProtocol protocol, Object request, RequestContext context, long principal, boolean isOwnWork) {
         RequestFingerprint withContext = fingerprint == null
-                ? RequestFingerprint.of(protocol, request, context)
+                ? RequestFingerprint.of(protocol, request, context, isOwnWork)
                 : fingerprint.withSeparateContext(RequestFingerprint.hashContext(context));
         return withFingerprint(withContext.withPrincipal(principal));
     }

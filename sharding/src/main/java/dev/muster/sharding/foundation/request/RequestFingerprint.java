@@ -31,6 +31,10 @@ public final class RequestFingerprint {
 
     private static final long ANONYMOUS = 1;
     private static final long EMPTY_CONTEXT = 1;
+
+    /** The context of what an entity does by itself, such as resuming a request in {@code onActivate}. */
+    private static final long OWN_WORK = 2;
+
     private static final int NO_BODY_VERSION = 0x8000_0001;
     private static final int BYTES_WITH_PRINCIPAL = 1 + BYTES + Long.BYTES;
 
@@ -75,10 +79,19 @@ public final class RequestFingerprint {
         this.context = context;
     }
 
-    /** Returns the fingerprint of a request from Java code, which has no body. */
-    public static RequestFingerprint of(TypeProtocol protocol, Object request, RequestContext context) {
-        return new RequestFingerprint(
-                new Hash(NO_BODY_VERSION, hashContext(context)), Hash.of(protocol.encodeRequestCanonically(request)));
+    /**
+     * Returns the fingerprint of a request from Java code, which has no body. The start of a process has its value in the
+     * body's place, because 439c92586 would take an equal context there for an equal plan.
+     *
+     * @param isOwnWork whether an entity sends the request by itself, and not for the sender of another
+     */
+    public static RequestFingerprint of(
+            TypeProtocol protocol, Object request, RequestContext context, boolean isOwnWork) {
+        Hash value = Hash.of(protocol.encodeRequestCanonically(request));
+        long caller = isOwnWork && context.isEmpty() ? OWN_WORK : hashContext(context);
+        return protocol.startsProcess(request)
+                ? new RequestFingerprint(value, value).withSeparateContext(caller)
+                : new RequestFingerprint(new Hash(NO_BODY_VERSION, caller), value);
     }
 
     /** Hashes a principal, which is null for an anonymous caller. The sign bit separates it from the constants. */
@@ -134,12 +147,15 @@ public final class RequestFingerprint {
     /**
      * Returns whether the two requests are known to have different callers. The application's own code has no principal,
      * and can repeat any request with the same context. A web request can repeat one from another interface, where only
-     * one of the two has a principal, if their context identifies the caller.
+     * one of the two has a principal, if their context identifies the caller. An entity that resumes its work has lost
+     * the context, and can repeat any request.
      */
     boolean hasOtherCallerThan(RequestFingerprint first) {
         if (context == UNKNOWN || first.context == UNKNOWN) {
             return hasOtherPrincipalThan(first);
-        } else if (context != first.context) {
+        } else if (context == OWN_WORK) {
+            return false;
+        } else if (context != (first.context == OWN_WORK ? EMPTY_CONTEXT : first.context)) {
             return true;
         } else if (hasPrincipal() == first.hasPrincipal()) {
             return hasPrincipal() && principal != first.principal;

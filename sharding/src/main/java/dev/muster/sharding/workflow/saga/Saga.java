@@ -50,7 +50,8 @@ import org.jspecify.annotations.Nullable;
 public final class Saga {
     public static final int MAX_REASON_LENGTH = WorkflowRuntime.MAX_REASON_LENGTH;
 
-    private static final Duration MAX_BACKOFF = Duration.ofHours(1);
+    /** Shorter than the default retention of idempotency keys, so that an entity still recognizes the next attempt. */
+    private static final Duration MAX_BACKOFF = Duration.ofMinutes(30);
 
     private final StepGraph graph;
     private SagaPhase phase;

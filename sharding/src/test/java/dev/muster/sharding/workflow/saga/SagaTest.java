@@ -183,7 +183,7 @@ class SagaTest {
     }
 
     @Test
-    void the_backoff_doubles_up_to_an_hour() {
+    void the_backoff_doubles_up_to_half_an_hour() {
         Saga saga = saga(List.of("a"), at("a"));
         saga.onUserCodeFailed("a bug");
         assertThat(saga.backoffMillis()).isEqualTo(1000);
@@ -191,6 +191,6 @@ class SagaTest {
             saga.onUserCodeFailed("a bug");
         }
 
-        assertThat(saga.backoffMillis()).isEqualTo(3_600_000);
+        assertThat(saga.backoffMillis()).isEqualTo(1_800_000);
     }
 }
