@@ -137,9 +137,10 @@ class PipeBlockingTest {
     void the_result_does_not_reach_an_entity_that_was_erased_meanwhile() {
         node.run("erased", this::loadFromDatabase);
         database.awaitArrivals(1);
+        // The pipe is dropped as soon as the erased entity stops, unless the next request arrives before that.
+        long droppedBefore = node.sharding().counters().deliveries().undelivered();
         node.entity("erased").await(new Programmable.Erase());
         node.entity("erased").await(new Note("new life"));
-        long droppedBefore = node.sharding().counters().deliveries().undelivered();
 
         database.close();
 
