@@ -77,8 +77,8 @@ public final class RequestAdmission {
             instance.awaitArchive(delivery, key);
             return;
         }
-        if (delivery.purpose() instanceof RequestDelivery.PipeResult result) {
-            handlePipeResult(delivery, result.epoch(), instance);
+        if (delivery.isPipeResult()) {
+            handlePipeResult(delivery, instance);
             return;
         }
         String overloadReason = instance.behavior().overloadReason();
@@ -108,9 +108,9 @@ public final class RequestAdmission {
     }
 
     /** The entity has accepted this work earlier, so neither its check nor its limit of pipes applies. */
-    private void handlePipeResult(RequestDelivery delivery, long epoch, EntityInstance instance) {
+    private void handlePipeResult(RequestDelivery delivery, EntityInstance instance) {
         if (instance.isErased()
-                || epoch != instance.pipeEpoch()
+                || !delivery.purpose().equals(new RequestDelivery.PipeResult(instance.pipeEpoch()))
                 || instance.mailbox().needs(EntityFeature.Need.ONLY_OWN_RESULTS)) {
             counters.undeliveredRequests.increment();
             return;
