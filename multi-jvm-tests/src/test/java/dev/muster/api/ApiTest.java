@@ -63,6 +63,7 @@ class ApiTest {
             "dev.muster.micrometer",
             "dev.muster.spring.Entities",
             "dev.muster.spring.EntityComponent",
+            "dev.muster.spring.IdempotentCall",
             "dev.muster.spring.MusterRequests",
             "dev.muster.spring.NodeCustomizer",
             "dev.muster.spring.RequestContextResolver",

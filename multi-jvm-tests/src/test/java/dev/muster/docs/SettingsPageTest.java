@@ -37,8 +37,9 @@ class SettingsPageTest {
     private static final String TOOL_CODE =
             mainCodeOf(List.of("tools/ctl", "multi-jvm-tests", "test-support/cassandra-server"));
 
-    /** Keys that a node writes for its own use, and that a user cannot set. */
+    /** Keys that a node writes for its own use, in its settings or a request context, and that a user cannot set. */
     private static final Set<String> INTERNAL_KEYS = Set.of(
+            "muster.incidental",
             "muster.protocol-hash",
             "muster.protocol-lines",
             "muster.journal-identity",
