@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -77,13 +78,18 @@ class AskFailuresTest {
 
     @Test
     void a_retry_keeps_the_time_that_the_caller_has_stated() throws IOException {
-        String url = serve(DISCONNECT, REPLY, DISCONNECT, REPLY);
+        ask(serve(DISCONNECT, REPLY), "--key", "k", "--first-tried", "2020-01-31T10:30:00+01:00");
 
-        ask(url, "--key", "k", "--first-tried", "2020-01-31T10:30:00+01:00");
-        ask(url, "--key", "017f22e2-79b0-7cc3-98c4-dc0c0c07398f");
+        assertThat(sent("Idempotency-First-Tried")).containsExactly("2020-01-31T09:30:00Z", "2020-01-31T09:30:00Z");
+    }
 
-        assertThat(sent("Idempotency-First-Tried"))
-                .containsExactly("2020-01-31T09:30:00Z", "2020-01-31T09:30:00Z", null, null);
+    @Test
+    void the_time_in_a_uuid_is_not_that_of_the_first_attempt() throws IOException {
+        Instant start = Instant.now().minusMillis(1);
+
+        ask(serve(DISCONNECT, REPLY), "--key", "017f22e2-79b0-7cc3-98c4-dc0c0c07398f");
+
+        assertThat(Instant.parse(sent("Idempotency-First-Tried").get(1))).isAfter(start);
     }
 
     @Test
