@@ -65,8 +65,7 @@ class KeyOwnershipTest {
             }
         }
 
-        record Buy(
-                long cents, Optional<String> note, String currency, List<String> coupons, List<NextCampaign.Line> lines)
+        record Buy(long cents, Optional<String> note, String currency, List<NextCampaign.Line> lines)
                 implements Request<NextCampaign, Long> {
             Buy {
                 currency = currency == null ? "EUR" : currency;
@@ -248,6 +247,13 @@ class KeyOwnershipTest {
     }
 
     @Test
+    void an_empty_list_differs_from_a_missing_one() {
+        onceAs(ANN).await(new Campaign.Buy(500, null));
+
+        assertRefused(() -> onceAs(ANN).await(new Campaign.Buy(500, List.of())));
+    }
+
+    @Test
     void the_order_of_sets_and_maps_does_not_matter() {
         Map<String, Long> ascending = new LinkedHashMap<>();
         Map<String, Long> descending = new LinkedHashMap<>();
@@ -280,11 +286,10 @@ class KeyOwnershipTest {
                 app.entity(NextCampaign.class, "spring").withContext(ANN).once("k");
         List<NextCampaign.Line> lines = List.of(new NextCampaign.Line("hat", "M"), new NextCampaign.Line("cap", "M"));
 
-        assertThat(once.await(new NextCampaign.Buy(500, Optional.empty(), "EUR", List.of(), lines)))
+        assertThat(once.await(new NextCampaign.Buy(500, Optional.empty(), "EUR", lines)))
                 .isEqualTo(1);
-        assertRefused(() -> once.await(new NextCampaign.Buy(900, Optional.empty(), "EUR", List.of(), lines)));
-        assertRefused(() -> once.await(new NextCampaign.Buy(500, Optional.empty(), "USD", List.of(), lines)));
-        assertRefused(() -> once.await(new NextCampaign.Buy(500, Optional.empty(), "EUR", List.of("free"), lines)));
+        assertRefused(() -> once.await(new NextCampaign.Buy(900, Optional.empty(), "EUR", lines)));
+        assertRefused(() -> once.await(new NextCampaign.Buy(500, Optional.empty(), "USD", lines)));
     }
 
     @Test

@@ -263,7 +263,9 @@ public final class DeliveryTracker {
         allReplies.addAll(pendingChanges.replies());
         List<DeliveryEntry> allEntries = new ArrayList<>(pendingChanges.entries());
         allEntries.addAll(messages);
-        pendingChanges = new DeliveryRecord(0, allReplies, allEntries);
+        StoredReplies stored = replies();
+        pendingChanges =
+                new DeliveryRecord(0, stored == null ? allReplies : stored.sortRenewedFirst(allReplies), allEntries);
     }
 
     /** Returns the changes in the prepared write. */

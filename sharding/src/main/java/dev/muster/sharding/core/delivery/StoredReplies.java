@@ -116,7 +116,8 @@ public final class StoredReplies {
      * retrying with changed contents would otherwise succeed when the key expires, and so run its request twice.
      */
     public void renew(StoredReply reply, long nowMillis) {
-        if (nowMillis - reply.repliedAtMillis() > retention.maxAge().toMillis() / RENEWALS_PER_RETENTION) {
+        if (renewed.size() < retention.maxReplies() // The next write has to hold them all.
+                && nowMillis - reply.repliedAtMillis() > retention.maxAge().toMillis() / RENEWALS_PER_RETENTION) {
             StoredReply again = new StoredReply(reply.key(), reply.requestName(), nowMillis, reply.answer());
             add(again);
             renewed = renewed.isEmpty() ? new LinkedHashMap<>() : renewed;
@@ -129,6 +130,16 @@ public final class StoredReplies {
         return renewed.isEmpty()
                 ? newReplies
                 : Stream.concat(renewed.values().stream(), newReplies.stream()).toList();
+    }
+
+    /** Orders the replies of a write. The archive may have a renewed one already, and counts all before it as archived. */
+    public List<StoredReply> sortRenewedFirst(List<StoredReply> ofWrite) {
+        return renewed.isEmpty()
+                ? ofWrite
+                : ofWrite.stream()
+                        .sorted(Comparator.comparing(
+                                reply -> !renewed.containsKey(reply.key().text())))
+                        .toList();
     }
 
     public boolean hasUnstoredChanges() {

@@ -31,7 +31,7 @@ final class EarlierForms {
         Set<List<String>> paths = new LinkedHashSet<>();
         collectPaths(tree, List.of(), Math.min(MAX_PATHS, MAX_DECODED_BYTES / canonical.size()), paths);
         List<List<String>> defaulted = paths.stream()
-                .filter(path -> isEmpty(tree, path) || decodesTo(codec, without(tree, List.of(path)), canonical))
+                .filter(path -> decodesTo(codec, without(tree, List.of(path)), canonical))
                 .limit(MAX_DEFAULTED_PATHS)
                 .toList();
 
@@ -42,29 +42,12 @@ final class EarlierForms {
                     omitted.add(defaulted.get(index));
                 }
             }
-            List<List<String>> filled =
-                    omitted.stream().filter(path -> !isEmpty(tree, path)).toList();
-            if (test.test(without(tree, omitted))
-                    && (filled.size() < 2 || decodesTo(codec, without(tree, filled), canonical))) {
+            Cbor form = without(tree, omitted);
+            if (test.test(form) && (omitted.size() < 2 || decodesTo(codec, form, canonical))) {
                 return true;
             }
         }
         return false;
-    }
-
-    /** Returns whether a component is an empty text or collection, for which the decoder would fill in null. */
-    private static boolean isEmpty(JsonNode node, List<String> path) {
-        if (path.isEmpty()) {
-            return node.isContainerNode() ? node.isEmpty() : node.isMissingNode() || "".equals(node.textValue());
-        } else if (!node.isArray()) {
-            return isEmpty(node.path(path.get(0)), path.subList(1, path.size()));
-        }
-        for (JsonNode element : node) {
-            if (!isEmpty(element, path)) {
-                return false;
-            }
-        }
-        return true;
     }
 
     /** A path names a component in all elements of an array at once. The outer components come first. */

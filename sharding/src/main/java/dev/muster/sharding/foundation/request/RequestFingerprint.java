@@ -162,7 +162,8 @@ public final class RequestFingerprint {
         } else if (principal == UNKNOWN) {
             return false;
         }
-        boolean isAnonymousCall = (hasPrincipal() ? first : this).hasBody();
+        RequestFingerprint withoutPrincipal = hasPrincipal() ? first : this;
+        boolean isAnonymousCall = withoutPrincipal.hasBody() && !withoutPrincipal.body.equals(withoutPrincipal.value);
         return isAnonymousCall || context == EMPTY_CONTEXT;
     }
 
