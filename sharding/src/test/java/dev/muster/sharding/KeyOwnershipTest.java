@@ -200,6 +200,53 @@ class KeyOwnershipTest {
     }
 
     @Test
+    void an_entity_does_not_resume_the_request_of_another_sender() {
+        app.entity(Agent.class, "anns").withContext(ANN).await(new Agent.Order());
+        EntityRef<Agent> agent = app.entity(Agent.class, "bobs");
+        app.settle();
+        agent.withContext(BOB).await(new Agent.Order());
+        app.settle();
+
+        app.restart();
+        agent.await(new Agent.Outcomes());
+        app.settle();
+
+        assertThat(agent.await(new Agent.Outcomes())).isEqualTo("refused refused ");
+    }
+
+    @Test
+    void an_entity_repeats_its_own_work_in_a_callers_context() {
+        EntityRef<Agent> agent = app.entity(Agent.class, "a");
+        agent.await(new Agent.Bought("start"));
+        app.restart();
+        agent.await(new Agent.Outcomes());
+        app.settle();
+
+        agent.withContext(ANN).await(new Agent.Order());
+        app.settle();
+
+        assertThat(agent.await(new Agent.Outcomes())).isEqualTo("start 1 1 ");
+    }
+
+    @Test
+    void the_renewal_of_a_refused_key_survives_a_restart() {
+        EntityRef<Purse> purse = app.entity(Purse.class, "p");
+        purse.once("k").await(new Purse.Deposit(5));
+        onceAs(ANN).await(buy(500));
+
+        for (int attempt = 0; attempt < 9; attempt++) {
+            app.advance(Duration.ofMinutes(20));
+            purse.once("other-" + attempt).await(new Purse.Deposit(1));
+            app.entity(Campaign.class, "spring").once("other-" + attempt).await(buy(1));
+
+            assertRefused(() -> purse.once("k").await(new Purse.Deposit(6)));
+            assertRefused(() -> onceAs(ANN).await(buy(900)));
+            app.settle();
+            app.restart();
+        }
+    }
+
+    @Test
     void a_changed_retry_does_not_run_by_outlasting_the_retention() {
         EntityRef<Purse> purse = app.entity(Purse.class, "p");
         purse.once("k").await(new Purse.Deposit(5));

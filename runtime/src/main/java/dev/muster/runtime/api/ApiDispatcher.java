@@ -116,17 +116,18 @@ public final class ApiDispatcher implements AutoCloseable {
 
     /** Counts a problem that a server has found, and returns the response for the caller. */
     public ApiResponse refuse(ApiProblem problem, String method, Caller caller) {
-        return finish(refuse(problem), method, caller);
+        return finish(refuse(problem), method, caller, Instant.now());
     }
 
     /** Every response to a known caller leaves through here, so that a page can read it and a browser reconnects. */
-    private ApiResponse finish(ApiResponse response, String method, Caller caller) {
+    private ApiResponse finish(ApiResponse response, String method, Caller caller, Instant receivedAt) {
         boolean isRetried = RetryStream.replaces(
                 response.status(), method, caller.header("Accept").orElse(null));
         ApiResponse sent = isRetried ? response.toRetryStream() : response;
         boolean isKeyed = caller.header(IdempotencyHeaders.KEY).isPresent();
         return access.addCorsHeaders(
-                isKeyed ? sent.with(IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime()) : sent, caller);
+                isKeyed ? sent.with(IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime(receivedAt)) : sent,
+                caller);
     }
 
     /** Returns the CORS headers for a caller, or null if it is refused. The hooks run for each request instead. */
@@ -193,7 +194,7 @@ public final class ApiDispatcher implements AutoCloseable {
             access.requireAdmitted(caller);
             if (request.method().equals("OPTIONS") && caller.header("Origin").isPresent()) {
                 return CompletableFuture.completedStage(
-                        finish(access.respondToPreflight(caller), request.method(), caller));
+                        finish(access.respondToPreflight(caller), request.method(), caller, Instant.now()));
             } else if (bodyBytes > settings().maxBodyBytes()) {
                 throw new ApiProblem(
                         ProblemType.BODY_TOO_LARGE,
@@ -225,7 +226,11 @@ public final class ApiDispatcher implements AutoCloseable {
                     if (failure == null && response.status() < 400 && response.events() == null) {
                         counters.countSuccess();
                     }
-                    return finish(failure == null ? response : refuse(ApiProblem.ofSent(failure)), method, caller);
+                    return finish(
+                            failure == null ? response : refuse(ApiProblem.ofSent(failure)),
+                            method,
+                            caller,
+                            call.receivedAt());
                 });
         threads.check(() -> prepare(call), prepared);
         return result.minimalCompletionStage();

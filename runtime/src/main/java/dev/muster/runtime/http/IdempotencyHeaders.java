@@ -64,9 +64,12 @@ public final class IdempotencyHeaders {
         return new OutsideCalls.Key(text, Instant.ofEpochMilli(firstTriedMillis));
     }
 
-    /** Returns the current value of {@link #NODE_TIME}. */
-    public static String nodeTime() {
-        return Long.toString(System.currentTimeMillis());
+    /**
+     * Returns the value of {@link #NODE_TIME}. It is the time of the request's arrival, because a page takes it for the
+     * moment of sending. A later time would date its keys ahead, and a busy entity would then refuse those of others.
+     */
+    public static String nodeTime(Instant receivedAt) {
+        return Long.toString(receivedAt.toEpochMilli());
     }
 
     /** The IETF draft specifies a quoted string, but most clients send the key without quotes. */

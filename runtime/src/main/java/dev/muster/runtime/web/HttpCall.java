@@ -8,6 +8,7 @@ import dev.muster.runtime.http.Utf8;
 import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.sharding.foundation.json.FailureProblem;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -47,7 +48,7 @@ final class HttpCall {
     private final boolean hadNodeStopped;
     private Routes.@Nullable Match match;
     private @Nullable WebRequest request;
-    private volatile boolean hasHandlerRun;
+    private volatile @Nullable Instant handlerStartedAt;
 
     HttpCall(RequestHead head, Routes routes, SiteHeaders site, Responder responder) {
         this.head = head;
@@ -194,7 +195,7 @@ final class HttpCall {
 
     /** Runs the handler, which may block. Whatever it throws fails the result, which the caller may complete too. */
     CompletableFuture<@Nullable WebResponse> runHandler() {
-        hasHandlerRun = true;
+        handlerStartedAt = Instant.now();
         CompletableFuture<@Nullable WebResponse> result = new CompletableFuture<>();
         try {
             Object unused = Objects.requireNonNull(
@@ -274,13 +275,14 @@ final class HttpCall {
      * may have taken effect before it failed, and would do so again.
      */
     private WebResponse addKeyHeaders(WebResponse response) {
-        if (!hasHandlerRun) {
+        Instant startedAt = handlerStartedAt;
+        if (startedAt == null) {
             return response;
         }
         RequestHeaders headers =
                 (RequestHeaders) Objects.requireNonNull(request).headers();
         if (headers.hasReadKey()) {
-            return withExposed(response, IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime());
+            return withExposed(response, IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime(startedAt));
         }
         return response.status() >= 400 && headers.hasUnreadKey()
                 ? withExposed(response, "Muster-Key-Ignored", "1")

@@ -134,7 +134,13 @@ public final class KitHost<E extends Entity<E>> {
             String key, Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
         protocol.requireIdempotencySupport();
         IdempotencyKey sentKey = new IdempotencyKey(key, now().toEpochMilli())
-                .forRequest(protocol, request, RequestContext.current(), RequestFingerprint.UNKNOWN, false);
+                .forRequest(
+                        protocol,
+                        request,
+                        RequestContext.current(),
+                        RequestFingerprint.UNKNOWN,
+                        RequestFingerprint.UNKNOWN,
+                        false);
         return ask(request, sentKey, onComplete);
     }
 

@@ -31,7 +31,7 @@ final class CallArguments {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, IdempotencyHeaders.MISSING_KEY);
         }
 
-        addResponseHeader.accept(IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime());
+        addResponseHeader.accept(IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime(Instant.now()));
         addResponseHeader.accept("Access-Control-Expose-Headers", IdempotencyHeaders.NODE_TIME);
         return new IdempotentCall(
                 key, principal == null || SignedInUsers.isAnonymous(principal) ? null : principal.getName());

@@ -58,7 +58,8 @@ record IdempotentRef<E extends Entity<E>>(
         IdempotencyKey sentKey;
         try {
             target = entity.withFixedBody(request);
-            sentKey = key.forRequest(gateway.protocol(), request, context, principal, entity.isUsedForOwnWork());
+            sentKey = key.forRequest(
+                    gateway.protocol(), request, context, principal, entity.hashSender(), entity.isUsedForOwnWork());
         } catch (UnserializableMessage unserializable) {
             return ShardedRef.failBeforeSending(unserializable, activity);
         }

@@ -211,6 +211,12 @@ public final class ShardedRef<E extends Entity<E>>
         return context == null && sender != null && sender.isDoingOwnWork();
     }
 
+    long hashSender() {
+        return sender == null
+                ? RequestFingerprint.UNKNOWN
+                : RequestFingerprint.hashSender(sender.typeName(), sender.id());
+    }
+
     /** Throws before anything is sent if an entity is about to block on a request to itself. */
     void checkNoSelfDeadlock() {
         IllegalStateException deadlock =

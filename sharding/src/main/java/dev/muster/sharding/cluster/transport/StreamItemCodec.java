@@ -281,7 +281,9 @@ public final class StreamItemCodec {
                 if (delivery.replyTo() instanceof ExpiringAsk ask) {
                     out.writeVarint(ask.callerRemainingMillis());
                     if (fingerprint != null) {
-                        out.writeZigzag(fingerprint.principal()).writeZigzag(fingerprint.separateContext());
+                        out.writeZigzag(fingerprint.principal())
+                                .writeZigzag(fingerprint.separateContext())
+                                .writeVarint(fingerprint.sender());
                     }
                 }
             }
@@ -476,7 +478,10 @@ public final class StreamItemCodec {
         }
         if (key instanceof IdempotencyKey keyed && keyed.fingerprint() != null && in.hasMoreInSection(end)) {
             RequestFingerprint sent = keyed.fingerprint().withPrincipal(in.readZigzag());
-            key = keyed.withFingerprint(in.hasMoreInSection(end) ? sent.withSeparateContext(in.readZigzag()) : sent);
+            key = keyed.withFingerprint(
+                    in.hasMoreInSection(end)
+                            ? sent.withSeparateContext(in.readZigzag()).withSender(in.readVarint())
+                            : sent);
         }
         Purpose purpose = key == null ? readPurpose(in, end) : Purpose.CALL;
         int senderStay = key == null ? readStay(in, end) : RequestDelivery.NO_STAY;

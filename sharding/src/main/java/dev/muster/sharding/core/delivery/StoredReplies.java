@@ -114,8 +114,10 @@ public final class StoredReplies {
     /**
      * Restarts the retention of a reply whose key has just been refused, unless the reply is recent. A caller that keeps
      * retrying with changed contents would otherwise succeed when the key expires, and so run its request twice.
+     *
+     * @return whether the renewal has to be stored
      */
-    public void renew(StoredReply reply, long nowMillis) {
+    public boolean renew(StoredReply reply, long nowMillis) {
         if (renewed.size() < retention.maxReplies() // The next write has to hold them all.
                 && nowMillis - reply.repliedAtMillis() > retention.maxAge().toMillis() / RENEWALS_PER_RETENTION) {
             StoredReply again = new StoredReply(reply.key(), reply.requestName(), nowMillis, reply.answer());
@@ -123,6 +125,7 @@ public final class StoredReplies {
             renewed = renewed.isEmpty() ? new LinkedHashMap<>() : renewed;
             renewed.put(again.key().text(), again);
         }
+        return !renewed.isEmpty();
     }
 
     /** Returns the replies that the next write has to store, which are the renewed ones and then the new ones. */

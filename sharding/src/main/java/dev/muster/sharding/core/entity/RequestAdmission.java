@@ -243,11 +243,14 @@ public final class RequestAdmission {
                 instance.behavior().handlers(),
                 instance.mailbox().platform().currentTimeMillis());
         if (verdict instanceof KeyedRequests.Answer answer) {
-            if (answer.reused() != null) {
-                Objects.requireNonNull(instance.getOrCreateTracker().replies())
-                        .renew(answer.reused(), instance.mailbox().platform().currentTimeMillis());
-            }
             delivery.replyTo().replyEncoded(answer.reply());
+            if (answer.reused() != null
+                    && Objects.requireNonNull(instance.getOrCreateTracker().replies())
+                            .renew(
+                                    answer.reused(),
+                                    instance.mailbox().platform().currentTimeMillis())) {
+                instance.storeDeliveryProgress();
+            }
         }
         if (parked != null) {
             parked.onCopy(delivery, verdict);

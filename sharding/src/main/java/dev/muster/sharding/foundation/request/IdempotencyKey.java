@@ -71,11 +71,16 @@ public record IdempotencyKey(
      * @throws dev.muster.sharding.UnserializableMessage if the request cannot be encoded
      */
     public IdempotencyKey forRequest(
-            TypeProtocol protocol, Object request, RequestContext context, long principal, boolean isOwnWork) {
+            TypeProtocol protocol,
+            Object request,
+            RequestContext context,
+            long principal,
+            long sender,
+            boolean isOwnWork) {
         RequestFingerprint withContext = fingerprint == null
                 ? RequestFingerprint.of(protocol, request, context, isOwnWork)
                 : fingerprint.withSeparateContext(RequestFingerprint.hashContext(context));
-        return withFingerprint(withContext.withPrincipal(principal));
+        return withFingerprint(withContext.withPrincipal(principal).withSender(sender));
     }
 
     /** Returns whether both keys have a fingerprint, and the fingerprints show that the requests differ. */

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The caller is a hash of the request's context, and one of its principal if it has any. The encoding is that of
  * 439c92586, which has no field for the context. A request without a body has the context in the body's place. For one
  * with a body, frames and stored records carry the context {@linkplain #separateContext separately}.
+ *
+ * <p>A request from an entity also has a hash of that entity, which is stored in the place of the principal. It lets the
+ * entity resume the request after it has lost the context.
  */
 public final class RequestFingerprint {
     static final int BYTES = 2 * (Integer.BYTES + Long.BYTES);
@@ -36,12 +39,13 @@ public final class RequestFingerprint {
     private static final long OWN_WORK = 2;
 
     private static final int NO_BODY_VERSION = 0x8000_0001;
-    private static final int BYTES_WITH_PRINCIPAL = 1 + BYTES + Long.BYTES;
+    private static final int BYTES_WITH_CALLER = 1 + BYTES + Long.BYTES;
 
     private final Hash body;
     private final Hash value;
     private final long principal;
     private final long context;
+    private final long sender;
 
     /** Cached, because a durable entity writes its stored replies with every state. */
     private @Nullable String storedText;
@@ -69,14 +73,15 @@ public final class RequestFingerprint {
      * @param value the hash of the request as the handler receives it
      */
     public RequestFingerprint(Hash body, Hash value) {
-        this(body, value, UNKNOWN, body.version() == NO_BODY_VERSION ? body.content() : UNKNOWN);
+        this(body, value, UNKNOWN, body.version() == NO_BODY_VERSION ? body.content() : UNKNOWN, UNKNOWN);
     }
 
-    private RequestFingerprint(Hash body, Hash value, long principal, long context) {
+    private RequestFingerprint(Hash body, Hash value, long principal, long context, long sender) {
         this.body = body;
         this.value = value;
         this.principal = principal;
         this.context = context;
+        this.sender = sender;
     }
 
     /**
@@ -97,6 +102,11 @@ public final class RequestFingerprint {
     /** Hashes a principal, which is null for an anonymous caller. The sign bit separates it from the constants. */
     public static long hashPrincipal(@Nullable String principal) {
         return principal == null ? ANONYMOUS : digest(principal.getBytes(StandardCharsets.UTF_8)) | Long.MIN_VALUE;
+    }
+
+    /** Hashes the name of a sending entity. The result is positive, which separates it from a principal. */
+    public static long hashSender(String type, String id) {
+        return digest((type + '|' + id).getBytes(StandardCharsets.UTF_8)) >>> 1 | 1;
     }
 
     /** Hashes the entries of a context that identify the caller. They contain no line breaks, and their keys no "=". */
@@ -128,7 +138,16 @@ public final class RequestFingerprint {
     }
 
     public RequestFingerprint withPrincipal(long hash) {
-        return new RequestFingerprint(body, value, hash, context);
+        return new RequestFingerprint(body, value, hash, context, sender);
+    }
+
+    /** Returns the result of {@link #hashSender}, or {@link #UNKNOWN}. */
+    public long sender() {
+        return sender;
+    }
+
+    public RequestFingerprint withSender(long hash) {
+        return new RequestFingerprint(body, value, principal, context, Math.max(UNKNOWN, hash));
     }
 
     public boolean hasBody() {
@@ -141,21 +160,21 @@ public final class RequestFingerprint {
     }
 
     public RequestFingerprint withSeparateContext(long hash) {
-        return hasBody() ? new RequestFingerprint(body, value, principal, hash) : this;
+        return hasBody() ? new RequestFingerprint(body, value, principal, hash, sender) : this;
     }
 
     /**
      * Returns whether the two requests are known to have different callers. The application's own code has no principal,
      * and can repeat any request with the same context. A web request can repeat one from another interface, where only
      * one of the two has a principal, if their context identifies the caller. An entity that resumes its work has lost
-     * the context, and can repeat any request.
+     * the context, so that work matches the entity's own requests in any context.
      */
     boolean hasOtherCallerThan(RequestFingerprint first) {
         if (context == UNKNOWN || first.context == UNKNOWN) {
             return hasOtherPrincipalThan(first);
-        } else if (context == OWN_WORK) {
+        } else if (sender != UNKNOWN && sender == first.sender && (context == OWN_WORK || first.context == OWN_WORK)) {
             return false;
-        } else if (context != (first.context == OWN_WORK ? EMPTY_CONTEXT : first.context)) {
+        } else if (sentContext() != first.sentContext()) {
             return true;
         } else if (hasPrincipal() == first.hasPrincipal()) {
             return hasPrincipal() && principal != first.principal;
@@ -165,6 +184,10 @@ public final class RequestFingerprint {
         RequestFingerprint withoutPrincipal = hasPrincipal() ? first : this;
         boolean isAnonymousCall = withoutPrincipal.hasBody() && !withoutPrincipal.body.equals(withoutPrincipal.value);
         return isAnonymousCall || context == EMPTY_CONTEXT;
+    }
+
+    private long sentContext() {
+        return context == OWN_WORK ? EMPTY_CONTEXT : context;
     }
 
     /** Returns whether the first request belongs to a principal, and this one is known not to. */
@@ -202,13 +225,13 @@ public final class RequestFingerprint {
         return text;
     }
 
-    /** Adds the principal, if there is one. The leading zero cannot be mistaken for the start of a rejection's code. */
+    /** Adds the principal or the sender, if any. The leading zero cannot be mistaken for the start of a rejection's code. */
     public byte[] toStoredBytes() {
-        return hasPrincipal()
-                ? ByteBuffer.allocate(BYTES_WITH_PRINCIPAL)
+        return hasPrincipal() || sender != UNKNOWN
+                ? ByteBuffer.allocate(BYTES_WITH_CALLER)
                         .put((byte) 0)
                         .put(toBytes())
-                        .putLong(principal)
+                        .putLong(hasPrincipal() ? principal : sender)
                         .array()
                 : toBytes();
     }
@@ -225,14 +248,15 @@ public final class RequestFingerprint {
 
     /** Reverses both encodings. Returns null for any other length, which leaves room for another format. */
     public static @Nullable RequestFingerprint fromBytes(byte[] bytes) {
-        boolean hasPrincipal = bytes.length == BYTES_WITH_PRINCIPAL && bytes[0] == 0;
-        if (bytes.length != BYTES && !hasPrincipal) {
+        boolean hasCaller = bytes.length == BYTES_WITH_CALLER && bytes[0] == 0;
+        if (bytes.length != BYTES && !hasCaller) {
             return null;
         }
-        ByteBuffer in = ByteBuffer.wrap(bytes).position(hasPrincipal ? 1 : 0);
+        ByteBuffer in = ByteBuffer.wrap(bytes).position(hasCaller ? 1 : 0);
         RequestFingerprint content =
                 new RequestFingerprint(new Hash(in.getInt(), in.getLong()), new Hash(in.getInt(), in.getLong()));
-        return hasPrincipal ? content.withPrincipal(in.getLong()) : content;
+        long caller = hasCaller ? in.getLong() : UNKNOWN;
+        return caller < 0 ? content.withPrincipal(caller) : content.withSender(caller);
     }
 
     @Override
@@ -241,16 +265,18 @@ public final class RequestFingerprint {
                 && body.equals(that.body)
                 && value.equals(that.value)
                 && principal == that.principal
-                && context == that.context;
+                && context == that.context
+                && sender == that.sender;
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(body, value, principal, context);
+        return Objects.hash(body, value, principal, context, sender);
     }
 
     @Override
     public String toString() {
-        return "RequestFingerprint[" + body + ", " + value + ", principal=" + principal + ", context=" + context + "]";
+        return "RequestFingerprint[" + body + ", " + value + ", principal=" + principal + ", context=" + context
+                + ", sender=" + sender + "]";
     }
 }
