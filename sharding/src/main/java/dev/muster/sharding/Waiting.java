@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The caller's ask timeout still applies. If the entity is passivated, moves or restarts before it replies, Muster
  * sends it the request again. An ask without an idempotency key is not sent again if its handler has started a pipe or
- * sent a request. It fails with {@link EntityFailed} and an unknown outcome instead.
+ * sent a request, and one with a key is not while a pipe works toward its reply. Such an ask fails with
+ * {@link EntityFailed} and an unknown outcome instead.
  *
  * <p>One instance holds at most {@value WaitingReplies#MAX_WAITING} requests; when another
  * arrives, the oldest fails with {@link Overloaded}.

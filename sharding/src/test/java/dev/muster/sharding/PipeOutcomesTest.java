@@ -2,6 +2,7 @@ package dev.muster.sharding;
 
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -9,9 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Covers that a pipe ends in its result or its failure, whatever happens to its entity meanwhile. */
 @Tag("extended")
@@ -33,6 +37,8 @@ class PipeOutcomesTest {
         record Get() implements Request<Job, String> {}
 
         record Touch() implements Request<Job, Void> {}
+
+        record Crash() implements Request<Job, Void> {}
 
         record Erase() implements Request<Job, Void> {}
 
@@ -61,6 +67,9 @@ class PipeOutcomesTest {
             });
             on(Get.class, get -> reply(state()));
             on(Touch.class, touch -> save(state()).thenDone());
+            on(Crash.class, crash -> {
+                throw new IllegalStateException("broken");
+            });
             on(Erase.class, erase -> forget().thenDone());
         }
 
@@ -236,6 +245,70 @@ class PipeOutcomesTest {
         calls.get(0).complete("first");
 
         assertThat(outcomes()).isEqualTo("second");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_keyed_request_gets_the_result_of_its_only_call_after_an_outage(boolean otherWriteFailsFirst) {
+        CompletionStage<String> reply = job.once("key").ask(new Job.CallAndReply(), ofSeconds(120));
+        app.advance(Duration.ofMillis(100));
+        app.cluster().store().setDown(true);
+        if (otherWriteFailsFirst) {
+            job.tell(new Job.Touch());
+            app.advance(ofSeconds(10));
+        }
+
+        calls.get(0).complete("paid");
+        app.advance(ofSeconds(30));
+        assertThatThrownBy(() -> job.await(new Job.Get())).isInstanceOf(EntityFailed.class);
+        app.cluster().store().setDown(false);
+
+        assertThat(app.await(reply)).isEqualTo("paid");
+        assertThat(outcomes()).isEqualTo("paid");
+        assertThat(calls).hasSize(1);
+    }
+
+    @Test
+    void a_restart_fails_a_keyed_request_for_good_and_keeps_the_result_of_its_call() {
+        CompletionStage<String> reply = job.once("key").ask(new Job.CallAndReply(), ofSeconds(60));
+        app.advance(Duration.ofMillis(100));
+
+        job.tell(new Job.Crash());
+        EntityException failure = (EntityException) app.await(reply.handle((value, thrown) -> thrown));
+        move();
+        calls.get(0).complete("paid");
+
+        assertThat(failure.outcome()).isEqualTo(RequestOutcome.UNKNOWN);
+        assertThat(outcomes()).isEqualTo("paid");
+        assertThatThrownBy(() -> job.once("key").await(new Job.CallAndReply()))
+                .isInstanceOf(EntityFailed.class)
+                .hasMessageContaining("outcome is unknown");
+        assertThat(calls).hasSize(1);
+    }
+
+    @Test
+    void a_result_whose_failed_write_was_stored_takes_effect_once_and_its_key_keeps_the_reply() {
+        job.once("key").ask(new Job.CallAndReply(), ofSeconds(60)).toCompletableFuture();
+        app.advance(Duration.ofMillis(100));
+
+        loseResponseOf(() -> calls.get(0).complete("paid"));
+
+        assertThat(outcomes()).isEqualTo("paid");
+        assertThat(job.once("key").await(new Job.CallAndReply())).isEqualTo("paid");
+        assertThat(calls).hasSize(1);
+    }
+
+    /** Starts a short outage between the commit of the action's write and its response. */
+    private void loseResponseOf(Runnable action) {
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        app.cluster().store().addChangeListener((type, id, version, isErasure) -> {
+            if (isFirst.getAndSet(false)) {
+                app.cluster().store().setDown(true);
+            }
+        });
+        action.run();
+        app.advance(ofSeconds(3));
+        app.cluster().store().setDown(false);
     }
 
     @Test

@@ -142,13 +142,13 @@ class WaitingTellsTest {
     }
 
     @Test
-    void a_tell_that_has_started_a_call_is_counted_and_not_repeated() {
+    void the_write_of_a_tell_that_has_started_a_call_waits_for_the_store() {
         start();
 
         tellDuringOutage(new Tape.AddAfterCall(1));
 
-        assertThat(tape.await(new Tape.Get())).isEmpty();
-        assertThat(dropped()).isEqualTo(1);
+        assertThat(tape.await(new Tape.Get())).containsExactly(1);
+        assertThat(dropped()).isZero();
     }
 
     @ParameterizedTest

@@ -28,6 +28,7 @@ import dev.muster.sharding.foundation.request.FailureCodec.ReturnCause;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -250,12 +251,28 @@ final class ParkedRequests {
         return id == null ? turn.input() : id;
     }
 
-    /** Returns all requests to their senders for a retry, because the instance is stopping. */
+    /**
+     * Returns the requests to their senders for a retry, because the instance is stopping. While a call is unfinished, one
+     * with an idempotency key fails instead, because the next instance would repeat the call. That failure becomes its reply.
+     */
     void close() {
         answered.stream()
                 .filter(parked -> parked.isReleased)
-                .map(given -> new UnstoredReplies.Entry(given.original, given.encodeReply()))
-                .forEach(mailbox.shard().unstoredReplies()::add);
+                .forEach(given -> given.keepForNextInstance(given.encodeReply()));
+        PipesAndTimers pipes = mailbox.findFeature(PipesAndTimers.class);
+        if (pipes != null && pipes.hasUnfinishedParkedCall() && !behavior.resumesOwnWork()) {
+            EncodedReply failure = EncodedReply.failure(
+                    ReplyStatus.ENTITY_FAILED,
+                    mailbox.label()
+                            + " stopped while a call for this request was running; its outcome is unknown, and the"
+                            + " request does not run again under this key");
+            for (Parked parked : List.copyOf(bySource.values())) {
+                if (parked.original.key() instanceof IdempotencyKey && !parked.isReleased) {
+                    parked.keepForNextInstance(failure);
+                    parked.failForGood(failure);
+                }
+            }
+        }
         List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry(ReturnCause.STOPPED));
     }
 
@@ -396,6 +413,13 @@ final class ParkedRequests {
                     sendReply();
                 }
             };
+        }
+
+        void keepForNextInstance(EncodedReply reply) {
+            mailbox.shard()
+                    .unstoredReplies()
+                    .add(new UnstoredReplies.Entry(
+                            original, reply, copies.getLast().withReplyTo(ReplyTo.IGNORE)));
         }
 
         void failForGood(EncodedReply failure) {

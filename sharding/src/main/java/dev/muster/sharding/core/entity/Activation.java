@@ -170,7 +170,8 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     @SuppressWarnings("ReferenceEquality") // identity tells the current instance from an earlier one
     private boolean tryContinue(Object message) {
         if (message instanceof Report report) {
-            if (report.from() == storage) {
+            if (report.from() == storage
+                    && !(report.result() == StoreResult.FAILED && tryKeepWrite(report.causeOrDefault()))) {
                 perform(lifecycle().onStoreResult(report.result(), conditions), report);
             }
         } else if (message instanceof RememberedEntitiesActor.Updated updated) {
@@ -205,7 +206,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             perform(lifecycle().onLeaseLostBeforeWrite());
         } else if (failure == null) {
             registration.write().run();
-        } else {
+        } else if (!tryKeepWrite(failure)) {
             isScheduleFailure = true;
             try {
                 // A restart at once would repeat a tell's write as fast as the schedule fails.
@@ -219,6 +220,22 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 isScheduleFailure = false;
             }
         }
+    }
+
+    /** While a failed write waits for the store, tells wait with it and asks are refused, as after any such failure. */
+    private boolean tryKeepWrite(Throwable cause) {
+        if (lifecycle().phase() != Phase.WRITING || !turns().tryKeepWrite(cause)) {
+            return false;
+        }
+        getOrCreateWaitingTells().onStoreFailed();
+        getOrCreateQueue().stash().removeIf(delivery -> {
+            boolean isRefused = !letsWait(RequestObstacle.STORE_FAILED, delivery);
+            if (isRefused) {
+                new RequestInput(delivery).refuse(this, Refusal.STORE_FAILED, cause);
+            }
+            return isRefused;
+        });
+        return true;
     }
 
     /** Handles the waiting messages for as long as the entity is ready. The backlog is older than the stash. */

@@ -68,6 +68,9 @@ final class Commit {
     /** The stored version that the write started from, if a recovery can prove that it is unchanged. */
     private long versionBefore = EntityStorage.UNKNOWN_VERSION;
 
+    /** Null unless the write has failed, and waits as it is. */
+    private @Nullable KeptWrite kept;
+
     /** What is known about a write that has not committed. */
     enum Failure {
         /** It has not reached the store. */
@@ -273,12 +276,39 @@ final class Commit {
         }
         mailbox.entities().counters().foregroundWork.increment();
         mailbox.onWriteStarted(Math.max(write.bytes(), heldBytes));
-        if (wakeupMillis == WakeupSchedule.NEVER) {
-            write.startAction().run();
-        } else {
-            instance.wakeup().startWrite(wakeupMillis, write.startAction());
-        }
+        startWrite();
         mailbox.lifecycle().onWriteStarted();
+    }
+
+    private void startWrite() {
+        Runnable write = writes.get(0).startAction();
+        if (wakeupMillis == WakeupSchedule.NEVER) {
+            write.run();
+        } else {
+            instance.wakeup().startWrite(wakeupMillis, write);
+        }
+    }
+
+    /** Returns whether a write that the store has failed is tried again by this instance; see {@link KeptWrite}. */
+    boolean tryKeep(Throwable cause) {
+        if (kept == null && canKeep() && needsInstance()) {
+            kept = new KeptWrite(instance, versionBefore, this::startWrite);
+        }
+        return kept != null && kept.tryRetryLater(cause);
+    }
+
+    private boolean canKeep() {
+        return state == State.STARTED
+                && !isErasure()
+                && versionBefore != EntityStorage.UNKNOWN_VERSION
+                && hasWriteFence()
+                && !instance.behavior().resumesOwnWork();
+    }
+
+    private boolean needsInstance() {
+        return mailbox.needs(Need.SAME_INSTANCE)
+                || (tail != null && tail.needsKeptWrite())
+                || members.stream().anyMatch(member -> member.turn().needsKeptWrite());
     }
 
     private void startErasure(Turn turn) {

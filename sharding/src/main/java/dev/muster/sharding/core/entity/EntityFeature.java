@@ -50,6 +50,8 @@ public interface EntityFeature {
         HAND_OFF_DELAY,
         /** The instance may have started the work of earlier ones again, so the results of their pipes are dropped. */
         ONLY_OWN_RESULTS,
+        /** A restart would cut a parked request off from its work, so a write that fails has to wait for the store. */
+        SAME_INSTANCE,
         /** The entity has to write its delivery state before its next input. */
         WRITE,
         /** The current turn cannot share its commit with others. */

@@ -17,6 +17,8 @@ interface EntityInput {
     enum Refusal {
         STASH_FULL,
         STOPPED,
+        /** An earlier write is waiting for the store. */
+        STORE_FAILED,
         BACKING_OFF,
         /** The entity cannot start until its node has a lease. */
         AWAITING_LEASE,

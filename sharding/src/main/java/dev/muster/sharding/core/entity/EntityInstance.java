@@ -13,6 +13,7 @@ import dev.muster.sharding.core.delivery.ArchiveLookup;
 import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
+import dev.muster.sharding.core.keyed.UnstoredReplies;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
@@ -304,6 +305,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
             }
         }
         mailbox.forEachFeature(feature -> feature.onActivated(turn.outputs()));
+        resumeUnstoredReplies();
         FailedMessages failedMessages = mailbox.failedMessagesIfPresent();
         if (failedMessages != null) {
             failedMessages.onRestarted(mailbox.platform().nanoTime());
@@ -312,6 +314,18 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
             mailbox.requestWakeup();
         }
         return null;
+    }
+
+    /** A reply that is only in memory would not follow a move. A write of unknown outcome may have stored another. */
+    private void resumeUnstoredReplies() {
+        for (UnstoredReplies.Entry entry : mailbox.shard().unstoredReplies().takeForCallers(mailbox.entityId())) {
+            DeliveryState stored = getOrCreateTracker().state();
+            if (stored == null
+                    || !(entry.original().key() instanceof IdempotencyKey key)
+                    || stored.findStoredReply(key) == null) {
+                submit(new RequestAdmission.Resumed(entry.copy(), entry));
+            }
+        }
     }
 
     /** Returns whether passivation would lose work or end a subscription. Thread safe; the result may be stale. */

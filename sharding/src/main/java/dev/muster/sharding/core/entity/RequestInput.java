@@ -154,6 +154,7 @@ final class RequestInput extends Mailbox.MessageNode {
                 rejector.rejectOverloaded(
                         delivery, mailbox.getOrCreateQueue().stash().requestCount());
             case STOPPED -> rejector.rejectStopped(delivery);
+            case STORE_FAILED -> rejector.rejectBehindFailedWrite(delivery, Objects.requireNonNull(cause));
             case BACKING_OFF -> refuseDuringBackoff(mailbox);
             case AWAITING_LEASE -> {
                 if (!mailbox.tryHoldForLease(delivery)) {

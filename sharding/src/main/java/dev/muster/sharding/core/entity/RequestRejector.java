@@ -145,6 +145,14 @@ public final class RequestRejector {
                 "stopped before it handled this request; nothing was done, and the request can be retried");
     }
 
+    void rejectBehindFailedWrite(RequestDelivery delivery, Throwable cause) {
+        counters.undeliveredRequests.increment();
+        reject(
+                delivery,
+                ReplyStatus.ENTITY_FAILED,
+                "is waiting for the store, which has failed an earlier write: " + describeFailure(cause));
+    }
+
     /** Rejects a request whose handler has run, and so may have called another system, if the entity stopped before it could reply. */
     void rejectStoppedAfterHandler(RequestDelivery delivery) {
         counters.undeliveredRequests.increment();

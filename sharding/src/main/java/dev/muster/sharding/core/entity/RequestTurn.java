@@ -36,9 +36,6 @@ public final class RequestTurn extends Turn {
     /** Whether the entity's check has refused this caller, which says nothing about others with the same key. */
     private boolean isRefused;
 
-    /** Whether the handler has started work that discarding its outputs would not undo. */
-    private boolean hasActedOutside;
-
     private boolean hasSentRequest;
 
     RequestTurn(EntityInstance instance, RequestDelivery delivery, Class<?> requestType) {
@@ -78,7 +75,7 @@ public final class RequestTurn extends Turn {
     @Override
     @Nullable
     Class<?> unrepeatableRequest() {
-        return hasActedOutside ? requestType : null;
+        return hasActedOutside() ? requestType : null;
     }
 
     @Override
@@ -166,7 +163,7 @@ public final class RequestTurn extends Turn {
 
     /** Returns whether the handler has started a pipe or sent a request, which a second run would repeat. */
     public boolean hasStartedWork() {
-        return hasActedOutside
+        return hasActedOutside()
                 || hasSentRequest
                 || (outputs().size() > 1 && outputs().stream().anyMatch(BehaviorOutput.Pipe.class::isInstance));
     }
@@ -194,17 +191,22 @@ public final class RequestTurn extends Turn {
 
     /** Returns whether this is a plain ask that has to fail, because a second run would repeat outside work. */
     boolean mustNotRunAgain() {
-        return hasActedOutside && delivery.key() == null && !delivery.isTell();
+        return hasActedOutside() && delivery.key() == null && !delivery.isTell();
     }
 
     private boolean isRepeatable() {
-        return !hasActedOutside;
+        return !hasActedOutside();
+    }
+
+    @Override
+    protected boolean needsKeptWrite() {
+        return hasActedOutside() && !mustNotRunAgain();
     }
 
     private List<BehaviorOutput> receive(Object request) {
         instance().behavior().setServingSender(!isOwnWork());
         List<BehaviorOutput> result = callHandler(request);
-        hasActedOutside = instance().behavior().sideEffects().hasActedOutside();
+        onHandlerReturned();
         hasSentRequest = instance().behavior().sideEffects().hasSentRequest();
         return result;
     }

@@ -39,6 +39,7 @@ public class Turn {
     private @Nullable Runnable whenStored;
     private @Nullable Class<?> handledType;
     private boolean isEnded;
+    private boolean hasActedOutside;
 
     /** Creates a turn. Its input is null if it only runs a callback or stores delivery state. */
     public Turn(EntityInstance instance, @Nullable Object input) {
@@ -121,7 +122,23 @@ public class Turn {
         enterContext(request, ofInput);
         EntityMailbox mailbox = instance.mailbox();
         observe(mailbox.entities().observer().startHandling(mailbox.entityId(), request, trace));
-        return runInScope(userCode);
+        T result = runInScope(userCode);
+        onHandlerReturned();
+        return result;
+    }
+
+    final void onHandlerReturned() {
+        hasActedOutside = instance.behavior().sideEffects().hasActedOutside();
+    }
+
+    /** Returns whether the handler has started work that discarding its outputs would not undo. */
+    protected final boolean hasActedOutside() {
+        return hasActedOutside;
+    }
+
+    /** Returns whether a restart after a failed write would lose the input, or repeat the work of its handler. */
+    protected boolean needsKeptWrite() {
+        return hasActedOutside;
     }
 
     /**

@@ -310,6 +310,11 @@ final class TurnRunner {
         }
     }
 
+    /** See {@link Commit#tryKeep}. */
+    boolean tryKeepWrite(Throwable cause) {
+        return commit != null && commit.tryKeep(cause);
+    }
+
     /** Fails the turns whose write may have reached the store, and returns the failure with which to restart. */
     EntityFailure onWriteFailed(String description, Throwable cause, Commit.Failure kind) {
         mailbox.entities().counters().failedWrites.add(commit == null ? 0 : commit.writerCount());

@@ -90,6 +90,12 @@ public final class JournalSession {
         return replay;
     }
 
+    /** Acquires the fence for a writer that needs no recovery, and returns the highest sequence number ever used. */
+    public CompletableFuture<Long> acquireFence(long fromSequenceNr) {
+        endRecovery();
+        return pace(() -> system.limitJournalCall(journal.acquireFence(fromSequenceNr)));
+    }
+
     /** Returns whether each {@link #read} acquires the fence anew. Valid once the snapshots have been loaded. */
     public boolean acquiresFenceWithEachRead() {
         return fencedAtNr == NOT_FENCED;

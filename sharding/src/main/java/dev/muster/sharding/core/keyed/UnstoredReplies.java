@@ -2,7 +2,10 @@ package dev.muster.sharding.core.keyed;
 
 import dev.muster.sharding.core.behavior.DeferredReplyQueue;
 import dev.muster.sharding.foundation.request.EncodedReply;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,14 +13,14 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deferred replies whose work has succeeded, but whose entity failed before it could store them. The next copy of
- * such a request makes the new instance store the reply, instead of running the handler again.
+ * The final replies to requests whose entity failed before it could store them. The next instance stores those with an
+ * idempotency key when it starts, and any other when the next copy arrives, instead of running the handler again.
  *
  * <p>There is one for each shard, because a failed write ends the activation. Thread safe.
  */
 public final class UnstoredReplies {
-    /** Covers the backoff of an outbox and a short outage of the store. */
-    private static final Duration RETENTION = Duration.ofMinutes(10);
+    /** Covers the backoff of an outbox and an outage of the store. */
+    private static final Duration RETENTION = Duration.ofHours(1);
 
     private final BiConsumer<Duration, Runnable> scheduler;
     private final Map<KeyedRequestId, Entry> entries = new ConcurrentHashMap<>();
@@ -25,7 +28,8 @@ public final class UnstoredReplies {
     /** The entities whose erasure has failed, and may have committed. */
     private final Set<String> possiblyErased = ConcurrentHashMap.newKeySet();
 
-    public record Entry(KeyedRequests.Original original, EncodedReply reply) {}
+    /** A reply, with a copy of its request that has no caller. */
+    public record Entry(KeyedRequests.Original original, EncodedReply reply, RequestDelivery copy) {}
 
     public UnstoredReplies(BiConsumer<Duration, Runnable> scheduler) {
         this.scheduler = scheduler;
@@ -47,6 +51,21 @@ public final class UnstoredReplies {
     /** Removes and returns a reply. Returns null if it has expired. */
     public @Nullable Entry take(KeyedRequestId id) {
         return entries.remove(id);
+    }
+
+    /** Removes and returns the replies to an entity's requests that have an idempotency key. */
+    public List<Entry> takeForCallers(String entityId) {
+        if (entries.isEmpty()) {
+            return List.of();
+        }
+        List<Entry> taken = entries.values().stream()
+                .filter(entry ->
+                        entry.copy().isFromCaller() && entry.copy().entityId().equals(entityId))
+                .sorted(Comparator.comparing(
+                        entry -> entry.original().id().source().toString()))
+                .toList();
+        taken.forEach(entry -> entries.remove(entry.original().id()));
+        return taken;
     }
 
     public void onErasureFailed(String entityId) {

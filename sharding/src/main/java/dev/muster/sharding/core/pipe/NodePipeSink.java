@@ -37,7 +37,7 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
      * Where a pipe was started.
      *
      * @param instanceNumber the {@linkplain PipesAndTimers number} of the instance
-     * @param resendInterval the time within which the parked request that started it is resent; null if there is none
+     * @param resendInterval the time within which the parked message that started it is resent; null if there is none
      * @param context that of the turn
      */
     record Origin(
@@ -52,8 +52,10 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
     enum Cause {
         /** {@code onActivate}, directly or through a timer, a tell or another pipe. */
         ACTIVATION,
-        /** A keyed request whose reply is deferred. Its sender resends it. */
+        /** A request with an idempotency key whose reply is deferred. It fails if its instance stops first. */
         PARKED_REQUEST,
+        /** An outbox message whose reply is deferred. Its sender resends it until it has a reply. */
+        PARKED_MESSAGE,
         OTHER
     }
 

@@ -22,6 +22,11 @@ final class ParkedCalls {
     /** The latest pipe result or timer that belongs to this work. */
     private @Nullable Object continuation;
 
+    /** Whether the turn of that input, or its write, has yet to succeed. */
+    private boolean isContinuationOpen;
+
+    private boolean hasHandlerFailed;
+
     /** Returns whether the pipes and timers of a turn belong to this work. */
     @SuppressWarnings("ReferenceEquality") // two timers may have equal messages
     boolean isContinuedBy(Turn turn) {
@@ -35,6 +40,7 @@ final class ParkedCalls {
     void onPipeEnded(PipeSink pipe, Object result) {
         if (pipes.remove(pipe)) {
             continuation = result;
+            isContinuationOpen = true;
         }
     }
 
@@ -45,11 +51,34 @@ final class ParkedCalls {
     void onTimerFired(String key, Object input) {
         if (timerKeys.remove(key)) {
             continuation = input;
+            isContinuationOpen = true;
         }
     }
 
     void onTimerCanceled(String key) {
         timerKeys.remove(key);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // two results may be equal
+    void onPostponed(PipeSink pipe, Object result) {
+        if (result == continuation) {
+            pipes.add(pipe);
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // two results may be equal
+    void onHandlerFailed(Object result) {
+        hasHandlerFailed |= result == continuation;
+    }
+
+    void onTurnSucceeded() {
+        isContinuationOpen = false;
+        hasHandlerFailed = false;
+    }
+
+    /** Returns whether some of the work has an outcome that the entity has yet to handle or to store. */
+    boolean isUnfinished() {
+        return isAnyRunning() || (isContinuationOpen && !hasHandlerFailed);
     }
 
     boolean isAnyRunning() {

@@ -57,7 +57,7 @@ public record Piped(
         if (isObsolete()) {
             discard();
         } else if (resendInterval != null && !hasAwaitedResend && sink.isInstanceStopped()) {
-            // Its parked request may be about to start the work again.
+            // Its parked message may be about to start the work again.
             sink.mailbox().tellAfter(resendInterval, new Piped(sink, request, trace, numberAtArrival, true, countedBy));
         } else if (!mailbox.hasLease()) {
             mailbox.tellAfter(NO_LEASE_DELAY, this);
@@ -75,7 +75,6 @@ public record Piped(
         private final Piped result;
         private boolean hasRequest;
         private @Nullable Object produced;
-        private boolean hasActedOutside;
         private @Nullable RequestDelivery tell;
 
         ResultTurn(EntityInstance instance, Piped result) {
@@ -89,15 +88,22 @@ public record Piped(
                 hasRequest = true;
                 return produced;
             });
-            hasActedOutside = instance().behavior().sideEffects().hasActedOutside();
+            if (outputs.get(outputs.size() - 1) instanceof BehaviorOutput.Fail) {
+                result.sink.origin().owner().onResultFailed(result);
+            }
             return outputs;
+        }
+
+        @Override
+        protected boolean needsKeptWrite() {
+            return result.sink.needsDelivery() && asRepeatableTell() == null;
         }
 
         @Override
         protected @Nullable RequestDelivery asRepeatableTell() {
             if (tell == null
                     && produced != null
-                    && !hasActedOutside
+                    && !hasActedOutside()
                     && PipesAndTimers.followsEntity(result.sink)
                     && !instance().mailbox().shard().isStopped()) {
                 try {
@@ -138,7 +144,7 @@ public record Piped(
 
         @Override
         protected void retryLater(RuntimeException reason) {
-            result.sink.origin().owner().track(result.sink);
+            result.sink.origin().owner().onResultPostponed(result);
             instance().behavior().markPipePendingAgain();
             instance()
                     .mailbox()

@@ -15,7 +15,6 @@ import dev.muster.sharding.core.entity.FeatureInput;
 import dev.muster.sharding.core.entity.RequestTurn;
 import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
-import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.core.pipe.NodePipeSink.Cause;
 import dev.muster.sharding.core.pipe.RunningTimers.TimerFired;
 import dev.muster.sharding.foundation.observation.TraceContext;
@@ -63,13 +62,14 @@ public final class PipesAndTimers implements EntityFeature {
     /** The pipes of instances with a lower number are obsolete. */
     private int firstValidInstance;
 
-    /** The same for the pipes of parked requests only. */
+    /** The same for the pipes of parked outbox messages only. */
     private int firstValidParkedInstance;
 
     // The remaining fields belong to the current instance.
     private @Nullable RunningTimers timers;
     private @Nullable ParkedCalls calls;
     private boolean hasStartedParkedPipe;
+    private boolean hasStartedMessagePipe;
 
     /** The instance's behavior, once it has started a pipe for which a move waits. */
     private @Nullable EntityBehavior pipeOwner;
@@ -150,11 +150,14 @@ public final class PipesAndTimers implements EntityFeature {
         Duration resendInterval = null;
         if (isDeferring && !isOneWay) {
             hasStartedParkedPipe = true;
-            firstValidParkedInstance = currentInstance;
-            resendInterval = turn.isFromCaller() ? RecentOutcomes.CALLER_RETENTION : KeyedRequestId.MAX_RESEND_INTERVAL;
+            if (!turn.isFromCaller()) {
+                hasStartedMessagePipe = true;
+                firstValidParkedInstance = currentInstance;
+                resendInterval = KeyedRequestId.MAX_RESEND_INTERVAL;
+            }
         }
         boolean isParked = (isDeferring && turn.keyedId() != null) || (calls != null && calls.isContinuedBy(turn));
-        Cause cause = isParked ? Cause.PARKED_REQUEST : followsActivation(turn) ? Cause.ACTIVATION : Cause.OTHER;
+        Cause cause = isParked ? parkedCauseOf(turn) : followsActivation(turn) ? Cause.ACTIVATION : Cause.OTHER;
         NodePipeSink sink = new NodePipeSink(
                 new NodePipeSink.Origin(turn.instance(), this, currentInstance, resendInterval, turn.context(), cause),
                 pipe.onFailure(),
@@ -165,6 +168,14 @@ public final class PipesAndTimers implements EntityFeature {
         }
         track(sink);
         sink.start(pipe);
+    }
+
+    private Cause parkedCauseOf(Turn turn) {
+        if (turn.input() instanceof Piped earlier) {
+            return earlier.sink().origin().cause();
+        }
+        boolean isForMessage = turn instanceof RequestTurn ? !turn.isFromCaller() : hasStartedMessagePipe;
+        return isForMessage ? Cause.PARKED_MESSAGE : Cause.PARKED_REQUEST;
     }
 
     private void onWorkRestarted() {
@@ -181,7 +192,27 @@ public final class PipesAndTimers implements EntityFeature {
                         && earlier.sink().origin().cause() == Cause.ACTIVATION);
     }
 
-    void track(NodePipeSink pipe) {
+    void onResultPostponed(Piped result) {
+        track(result.sink());
+        if (calls != null) {
+            calls.onPostponed(result.sink(), result);
+        }
+    }
+
+    void onResultFailed(Piped result) {
+        if (calls != null) {
+            calls.onHandlerFailed(result);
+        }
+    }
+
+    @Override
+    public void onChanged() {
+        if (calls != null && !mailbox.isWriting()) {
+            calls.onTurnSucceeded();
+        }
+    }
+
+    private void track(NodePipeSink pipe) {
         if (pipe.needsDelivery()) {
             synchronized (pending) {
                 pending.add(pipe);
@@ -201,9 +232,9 @@ public final class PipesAndTimers implements EntityFeature {
         }
     }
 
-    /** Returns whether a later activation should get the outcome. A parked request is resent, and starts its work again. */
+    /** Returns whether a later activation should get the outcome. A parked message is resent, and starts its work again. */
     static boolean followsEntity(NodePipeSink pipe) {
-        return pipe.needsDelivery() && pipe.origin().cause() != Cause.PARKED_REQUEST;
+        return pipe.needsDelivery() && pipe.origin().cause() != Cause.PARKED_MESSAGE;
     }
 
     static void countAsUndelivered(NodePipeSink pipe) {
@@ -241,8 +272,8 @@ public final class PipesAndTimers implements EntityFeature {
         }
         Cause cause = pipe.origin().cause();
         return mailbox.shard().servesOnlyRequests()
-                || (cause == Cause.PARKED_REQUEST && !pipe.isInstanceStopped())
-                || (cause == Cause.OTHER && hasRestartedWork)
+                || ((cause == Cause.PARKED_REQUEST || cause == Cause.PARKED_MESSAGE) && !pipe.isInstanceStopped())
+                || ((cause == Cause.PARKED_REQUEST || cause == Cause.OTHER) && hasRestartedWork)
                 || pipe.origin().instance().isErased();
     }
 
@@ -346,6 +377,11 @@ public final class PipesAndTimers implements EntityFeature {
         return calls != null && calls.isAnyRunning();
     }
 
+    /** Like {@link #hasParkedCall}, but also while an outcome of that work is being stored. */
+    public boolean hasUnfinishedParkedCall() {
+        return calls != null && calls.isUnfinished();
+    }
+
     /**
      * The wait is short, because it holds up the whole shard. Only another sender's request or a shrinking number
      * of pipes extends it, so an endless chain cannot.
@@ -389,6 +425,9 @@ public final class PipesAndTimers implements EntityFeature {
         if (need == Need.HAND_OFF_DELAY) {
             return shouldAwaitPipe() || (mailbox.shard().isStopping() && hasPinnedPipe());
         }
+        if (need == Need.SAME_INSTANCE) {
+            return hasUnfinishedParkedCall();
+        }
         if (need == Need.ONLY_OWN_RESULTS) {
             return hasRestartedWork;
         }
@@ -407,6 +446,7 @@ public final class PipesAndTimers implements EntityFeature {
         calls = null;
         pipeOwner = null;
         hasStartedParkedPipe = false;
+        hasStartedMessagePipe = false;
         hasActivationTimer = false;
         hasRestartedWork = false;
         mayRestartByTimer = false;

@@ -11,6 +11,7 @@ import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.threads.RunningEntity;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -100,6 +101,14 @@ public interface EntityStorage {
      */
     default long fencedVersion() {
         return UNKNOWN_VERSION;
+    }
+
+    /**
+     * Takes the fence again after a failed write, and passes on whether the store still has the {@link #fencedVersion} that
+     * the write started from. If so, the write may be started again. A failure of the store is reported instead.
+     */
+    default void rewindTo(long version, Consumer<Boolean> onChecked) {
+        throw new AssertionError("a write was kept for an entity without storage");
     }
 
     /** Returns whether the recovery has found that the entity was erased, and has stored nothing since. */

@@ -48,6 +48,9 @@ final class EventStorage implements EntityStorage {
     /** The number of the last entry, including those of a write that is in progress. */
     private long lastSequenceNr;
 
+    /** The last entry of a write that has been rewound, which its next attempt must not count again. */
+    private long countedToNr;
+
     /** Undoes {@code apply} for the write that is being prepared. Null unless that write may still be discarded. */
     private @Nullable Consumer<EntityBehavior> undoApply;
 
@@ -79,6 +82,18 @@ final class EventStorage implements EntityStorage {
     @Override
     public long fencedVersion() {
         return store.hasFences() ? lastSequenceNr : UNKNOWN_VERSION;
+    }
+
+    @Override
+    public void rewindTo(long version, Consumer<Boolean> onChecked) {
+        whenComplete(
+                openNewSession().acquireFence(version + 1),
+                highestNr -> {
+                    countedToNr = Math.max(countedToNr, lastSequenceNr);
+                    lastSequenceNr = highestNr;
+                    onChecked.accept(highestNr == version);
+                },
+                cause -> report(StoreResult.FAILED, cause));
     }
 
     @Override
@@ -285,7 +300,9 @@ final class EventStorage implements EntityStorage {
         long firstNr = lastSequenceNr + 1;
         for (Envelope entry : entries) {
             lastSequenceNr++;
-            snapshots.count(lastSequenceNr, entry);
+            if (lastSequenceNr > countedToNr) {
+                snapshots.count(lastSequenceNr, entry);
+            }
         }
         reportWhenComplete(type.rollout()
                 .narrowerReaders()

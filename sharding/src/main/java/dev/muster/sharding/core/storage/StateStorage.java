@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +92,29 @@ final class StateStorage implements EntityStorage {
     }
 
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // The continuation or the report carries the outcome.
+    public void rewindTo(long version, Consumer<Boolean> onChecked) {
+        acquire().whenComplete((stored, failure) -> {
+            if (failure != null) {
+                entity.tell(new Report(this, StoreResult.FAILED, unwrapCause(failure)));
+                return;
+            }
+            runLater(() -> {
+                revision = stored.revision();
+                fence = stored.fence();
+                onChecked.accept(revision == version);
+            });
+        });
+    }
+
+    private CompletableFuture<AcquiredState> acquire() {
+        return system.pace(
+                () -> platform.orTimeout(
+                        system.store().acquireState(persistenceId).copy(), READ_TIMEOUT),
+                () -> isClosed);
+    }
+
+    @Override
     public boolean isErased() {
         return isErased;
     }
@@ -103,11 +127,7 @@ final class StateStorage implements EntityStorage {
     @Override
     public void recover(Instance instance) {
         this.instance = instance;
-        reportWhenComplete(system.pace(
-                        () -> platform.orTimeout(
-                                system.store().acquireState(persistenceId).copy(), READ_TIMEOUT),
-                        () -> isClosed)
-                .thenCompose(stored -> recoverFrom(instance, stored)));
+        reportWhenComplete(acquire().thenCompose(stored -> recoverFrom(instance, stored)));
     }
 
     @Override
