@@ -298,6 +298,20 @@ class PipeOutcomesTest {
         assertThat(calls).hasSize(1);
     }
 
+    @Test
+    void a_result_follows_its_entity_after_a_write_whose_outcome_was_unknown() {
+        callsOnActivate = true;
+        job.await(new Job.Get());
+        callsOnActivate = false;
+        loseResponseOf(() -> job.tell(new Job.Touch()));
+        app.advance(ofSeconds(10));
+        move();
+
+        calls.get(0).complete("paid");
+
+        assertThat(outcomes()).isEqualTo("paid");
+    }
+
     /** Starts a short outage between the commit of the action's write and its response. */
     private void loseResponseOf(Runnable action) {
         AtomicBoolean isFirst = new AtomicBoolean(true);

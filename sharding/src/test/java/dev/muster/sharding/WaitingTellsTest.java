@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.testkit.simulation.SimulatedStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -130,6 +132,24 @@ class WaitingTellsTest {
         assertThat(app.state(Tape.class, "inactive")).isEqualTo(numbersBelow(20));
         assertThat(stats.tellsAwaitingStore.sum()).isEqualTo(waitingBefore);
         assertThat(dropped()).isZero();
+    }
+
+    @Test
+    void a_tell_outlasts_a_series_of_short_outages() {
+        start();
+        AtomicInteger writes = new AtomicInteger();
+        SimulatedStore store = app.cluster().store();
+        store.setAppendListener((entries, response) -> {
+            if (writes.incrementAndGet() <= 6) {
+                store.setDown(true);
+                app.cluster().submitAfter(Duration.ofMillis(500), () -> store.setDown(false));
+            }
+        });
+
+        tape.tell(new Tape.Add(1));
+        app.advance(LONG);
+
+        assertThat(tape.await(new Tape.Get())).containsExactly(1);
     }
 
     @Test

@@ -23,7 +23,6 @@ import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.observation.Tracer;
-import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.DeliveryKey;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -452,12 +451,13 @@ public final class ShardedRef<E extends Entity<E>>
         EntityBehavior holder = sender == null ? Activation.runningHandler() : sender;
         EntityName from = findSender(holder);
         String trace = gateway.observer().traceTell(id, request.getClass());
+        Object payload = gateway.typeContext().toLocalPayload(request);
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
-                        ? new ActivationTell(sender.activationTellWithdrawal())
+                        ? sender.activationTellWithdrawal().newTell(payload)
                         : gateway.tellReplyTo();
         RequestDelivery delivery = gateway.typeContext()
-                .toDelivery(id, gateway.typeContext().toLocalPayload(request), replyTo, null, trace)
+                .toDelivery(id, payload, replyTo, null, trace)
                 .withContext(contextToSend())
                 .withSender(from, register(from));
         if (holder != null && holder.defersSends()) {
@@ -480,10 +480,11 @@ public final class ShardedRef<E extends Entity<E>>
     }
 
     @Override
-    public RequestDelivery toPipeResult(Object request, RequestContext ofPipe, String trace, long pipeEpoch) {
+    public RequestDelivery toPipeResult(
+            Object request, RequestContext ofPipe, String trace, RequestDelivery.PipeResult epochs) {
         EntityTypeContext type = gateway.typeContext();
         return type.toDelivery(id, type.toLocalPayload(request), gateway.tellReplyTo(), null, trace)
-                .withPurpose(new RequestDelivery.PipeResult(pipeEpoch))
+                .withPurpose(epochs)
                 .withContext(ofPipe);
     }
 

@@ -64,7 +64,7 @@ public final class StreamItemCodec {
     /** The purposes in the order of their wire codes. */
     private static final List<Purpose> PURPOSES = List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION);
 
-    /** The code of the purpose that is followed by a pipe epoch. */
+    /** The code of the purpose that is followed by two pipe epochs. */
     private static final int PIPE_RESULT = 3;
 
     private static final List<LeaveStatus.Stage> STAGES = List.of(LeaveStatus.Stage.values());
@@ -303,7 +303,7 @@ public final class StreamItemCodec {
 
     private static void writePurpose(Purpose purpose, FrameWriter out) {
         if (purpose instanceof RequestDelivery.PipeResult result) {
-            out.writeVarint(PIPE_RESULT).writeZigzag(result.epoch());
+            out.writeVarint(PIPE_RESULT).writeZigzag(result.epoch()).writeZigzag(result.otherEpoch());
         } else {
             out.writeVarint(PURPOSES.indexOf(purpose));
         }
@@ -312,7 +312,7 @@ public final class StreamItemCodec {
     private static Purpose readPurpose(FrameReader in, int end) {
         long code = in.hasMoreInSection(end) ? in.readVarint() : 0;
         if (code == PIPE_RESULT) {
-            return new RequestDelivery.PipeResult(in.readZigzag());
+            return new RequestDelivery.PipeResult(in.readZigzag(), in.readZigzag());
         }
         return code > 0 && code < PURPOSES.size() ? PURPOSES.get((int) code) : Purpose.CALL;
     }

@@ -13,6 +13,7 @@ import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.UpcastRegistry;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.ActivationTell;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.subscription.FollowedSource;
 import dev.muster.sharding.foundation.threads.Drainable;
 import dev.muster.sharding.foundation.watch.UpdateLog;
@@ -347,6 +348,11 @@ public final class EntityBehavior {
     /** Returns whether the caller is {@code onActivate}, or the handler of a timer, a reminder, a pipe or an own tell. */
     public boolean isDoingOwnWork() {
         return sideEffects.isInUserCode(Objects.requireNonNull(environment).currentThread()) && !isServingSender;
+    }
+
+    /** See {@link ActivationTell.Withdrawal#replaces}. */
+    public boolean replacesTell(RequestDelivery delivery) {
+        return activationTellWithdrawal != null && activationTellWithdrawal.replaces(delivery);
     }
 
     /** Returns the flag that makes later instances ignore the tells of this one's {@code onActivate} to itself. */

@@ -10,7 +10,8 @@ public interface PipeTarget {
      *
      * @throws dev.muster.sharding.UnserializableMessage if the request cannot be sent to another node
      */
-    RequestDelivery toPipeResult(Object request, RequestContext context, String trace, long pipeEpoch);
+    RequestDelivery toPipeResult(
+            Object request, RequestContext context, String trace, RequestDelivery.PipeResult epochs);
 
     /**
      * Sends the tell, also while the node is leaving.

@@ -47,6 +47,7 @@ public final class DeliveryState {
     private @Nullable Reminders reminders;
     private RequestContext processContext = RequestContext.empty();
     private long pipeEpoch;
+    private long otherPipeEpoch;
     private boolean needsNewPipeEpoch;
 
     /**
@@ -119,6 +120,7 @@ public final class DeliveryState {
         } else if (entry instanceof DeliveryEntry.ProcessContext) {
             processContext = entry.context();
         } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
+            otherPipeEpoch = needsNewPipeEpoch ? pipeEpoch : epoch.number();
             pipeEpoch = epoch.number();
             needsNewPipeEpoch = false;
         } else {
@@ -178,6 +180,11 @@ public final class DeliveryState {
         return pipeEpoch;
     }
 
+    /** Returns the epoch on the other side of the write that changes it, or {@link #pipeEpoch} if there is no such write. */
+    public long otherPipeEpoch() {
+        return otherPipeEpoch;
+    }
+
     /** Makes the next write store a new {@link DeliveryEntry.PipeEpoch}. */
     public void endPipeEpoch() {
         needsNewPipeEpoch = true;
@@ -218,7 +225,8 @@ public final class DeliveryState {
             entries.addAll(inbox.unstoredEvictions());
         }
         if (needsNewPipeEpoch) {
-            entries.add(new DeliveryEntry.PipeEpoch(1 + Math.floorMod(seed, PIPE_EPOCH_BOUND)));
+            otherPipeEpoch = 1 + Math.floorMod(seed, PIPE_EPOCH_BOUND);
+            entries.add(new DeliveryEntry.PipeEpoch(otherPipeEpoch));
         }
         RepliesArchived archive = replies == null ? null : replies.proposal();
         if (archive != null && !hasTombstone(newEntries)) {

@@ -23,7 +23,6 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.foundation.observation.TraceContext;
-import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -559,11 +558,8 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         if (!letsWait(obstacle, delivery)) {
             return false;
         }
-        if (!(delivery.replyTo() instanceof ActivationTell)) {
-            stashOrRefuse(new RequestInput(delivery));
-            getOrCreateQueue().stash().markBackedOff();
-            getOrCreateWaitingTells().onStoreFailed();
-        }
+        new RequestInput(delivery).awaitRestart(this);
+        getOrCreateWaitingTells().onStoreFailed();
         return true;
     }
 
@@ -657,11 +653,17 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         }
     }
 
+    /** User code that fails during an outage may work after it, whatever it has thrown. */
     private void failStart(Throwable cause) {
-        failStart(cause, RequestObstacle.ENTITY_BROKEN);
+        boolean mayRecover = platform().storeOutage().isRecent();
+        failStart(cause, mayRecover ? RequestObstacle.STORE_FAILED : RequestObstacle.ENTITY_BROKEN, true);
     }
 
     private void failStart(Throwable cause, RequestObstacle obstacle) {
+        failStart(cause, obstacle, obstacle == RequestObstacle.ENTITY_BROKEN);
+    }
+
+    private void failStart(Throwable cause, RequestObstacle obstacle, boolean isFromUserCode) {
         shard().unreadableEntities().onStartFailed(entityId(), storage.unreadableData());
         entities().typeContext().environment().onEntityFailed(cause, ReplyTo.IGNORE);
         if (obstacle == RequestObstacle.STORE_FAILED
@@ -674,8 +676,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             LOG.warn("{} could not start", label(), cause);
         }
         // onActivate may also throw the NotOwner of an entity that it has awaited.
-        boolean isForLackOfLease =
-                cause instanceof NotOwner && (obstacle != RequestObstacle.ENTITY_BROKEN || !hasLease());
+        boolean isForLackOfLease = cause instanceof NotOwner && (!isFromUserCode || !hasLease());
         perform(lifecycle().onStartFailed(isForLackOfLease ? RequestObstacle.NO_LEASE : obstacle, conditions), cause);
     }
 
@@ -790,6 +791,11 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         }
         // After an erasure, only this instance has the state that the check needs.
         return copy -> copy.context().equals(context) || shard().admission().acceptsCopy(copy, current);
+    }
+
+    @Override
+    boolean isReplaced(RequestDelivery delivery) {
+        return instance != null && instance.behavior().replacesTell(delivery);
     }
 
     @Override

@@ -308,7 +308,9 @@ final class Commit {
     private boolean needsInstance() {
         return mailbox.needs(Need.SAME_INSTANCE)
                 || (tail != null && tail.needsKeptWrite())
-                || members.stream().anyMatch(member -> member.turn().needsKeptWrite());
+                || members.stream()
+                        .anyMatch(member -> member.turn().needsKeptWrite()
+                                || mailbox.isLastAttempt(member.turn().asRepeatableTell()));
     }
 
     private void startErasure(Turn turn) {

@@ -135,9 +135,16 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
      * Returns a number that changes when the results of earlier pipes become obsolete: with an erasure, and with the first
      * write of an instance that has started their work again. Any thread may call this once the instance has stopped.
      */
-    public long pipeEpoch() {
+    long pipeEpoch() {
         DeliveryState stored = tracker == null ? null : tracker.state();
         return (stored == null ? 0 : stored.pipeEpoch()) + storage.erasedAtNr();
+    }
+
+    /** Returns the epochs in which the results of this instance's pipes are valid, whether or not its last write was stored. */
+    public RequestDelivery.PipeResult pipeEpochs() {
+        DeliveryState stored = tracker == null ? null : tracker.state();
+        return new RequestDelivery.PipeResult(
+                pipeEpoch(), (stored == null ? 0 : stored.otherPipeEpoch()) + storage.erasedAtNr());
     }
 
     /** Ends the pipe epoch with the next write. A journal plugin may lack the atomic write that this needs. */
@@ -305,6 +312,10 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
             }
         }
         mailbox.forEachFeature(feature -> feature.onActivated(turn.outputs()));
+        InputQueue queue = mailbox.queueIfPresent();
+        if (queue != null && turn.outputs().stream().anyMatch(BehaviorOutput.Send.class::isInstance)) {
+            queue.removeIf(behavior::replacesTell);
+        }
         resumeUnstoredReplies();
         FailedMessages failedMessages = mailbox.failedMessagesIfPresent();
         if (failedMessages != null) {

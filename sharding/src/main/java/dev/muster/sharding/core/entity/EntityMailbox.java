@@ -228,6 +228,9 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         }
     }
 
+    /** Returns whether the current instance has sent an arriving tell of an earlier {@code onActivate} again. */
+    abstract boolean isReplaced(RequestDelivery delivery);
+
     final void putBackAfterHandler(RequestDelivery delivery) {
         if (!delivery.isTell()) {
             handledAsks = handledAsks == null ? Collections.newSetFromMap(new IdentityHashMap<>(2)) : handledAsks;
@@ -259,6 +262,10 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
             failedWrite = new FailedWrite(versionBefore);
         }
         return failedWrite.tryAdd(tell);
+    }
+
+    final boolean isLastAttempt(@Nullable RequestDelivery tell) {
+        return failedWrite != null && tell != null && failedWrite.isLastAttempt(tell);
     }
 
     /** Drops the tells of a failed write, unless a recovery has found the version that the write started from. */

@@ -11,7 +11,7 @@ import java.util.Set;
  * land. If it finds the version that the write started from, the write has had no effect. Not thread safe.
  */
 final class FailedWrite {
-    /** A write that fails this often, although the entity recovers in between, is probably one that the store never takes. */
+    /** The write of a tell's last run becomes a {@link KeptWrite}. */
     private static final int MAX_ATTEMPTS = 3;
 
     private final long versionBefore;
@@ -33,6 +33,10 @@ final class FailedWrite {
         }
         attempts.remove(tell);
         return false;
+    }
+
+    boolean isLastAttempt(RequestDelivery tell) {
+        return attempts.getOrDefault(tell, 0) >= MAX_ATTEMPTS - 1;
     }
 
     boolean isInDoubt() {

@@ -110,7 +110,8 @@ public final class RequestAdmission {
     /** The entity has accepted this work earlier, so neither its check nor its limit of pipes applies. */
     private void handlePipeResult(RequestDelivery delivery, EntityInstance instance) {
         if (instance.isErased()
-                || !delivery.purpose().equals(new RequestDelivery.PipeResult(instance.pipeEpoch()))
+                || !(delivery.purpose() instanceof RequestDelivery.PipeResult result
+                        && result.isValidIn(instance.pipeEpoch()))
                 || instance.mailbox().needs(EntityFeature.Need.ONLY_OWN_RESULTS)) {
             counters.undeliveredRequests.increment();
             return;

@@ -62,6 +62,7 @@ final class RequestInput extends Mailbox.MessageNode {
     public boolean tryEndOnArrival(EntityMailbox mailbox) {
         mailbox.onRequestReceived(delivery);
         if (ActivationTell.isWithdrawn(delivery)
+                || (delivery.replyTo() instanceof ActivationTell && mailbox.isReplaced(delivery))
                 || mailbox.shard().recentOutcomes().tryAnswer(delivery)) {
             return true;
         }
@@ -172,8 +173,15 @@ final class RequestInput extends Mailbox.MessageNode {
                 || entities.restartTracker().failureStreak(mailbox.entityId()).keepsTells();
         if (!mailbox.letsWait(mayRecover ? RequestObstacle.RESTART_BACKOFF : RequestObstacle.ENTITY_BROKEN, delivery)) {
             entities.rejector().rejectDuringBackoff(delivery);
-        } else if (!(delivery.replyTo() instanceof ActivationTell)) {
-            mailbox.stashOrRefuse(this);
+        } else {
+            awaitRestart(mailbox);
+        }
+    }
+
+    /** A tell from {@code onActivate} does not exempt later restarts from the backoff, because each may send another. */
+    void awaitRestart(EntityMailbox mailbox) {
+        mailbox.stashOrRefuse(this);
+        if (!(delivery.replyTo() instanceof ActivationTell)) {
             mailbox.getOrCreateQueue().stash().markBackedOff();
         }
     }

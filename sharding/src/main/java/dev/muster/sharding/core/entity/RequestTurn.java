@@ -11,7 +11,6 @@ import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
-import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.FailureCodec;
@@ -175,12 +174,9 @@ public final class RequestTurn extends Turn {
 
     /** Returns whether this is a tell whose handler may run again if its write has had no effect. */
     private boolean canAwaitStore() {
-        return !(replyTo() instanceof ActivationTell)
-                && instance()
-                        .mailbox()
-                        .letsWait(
-                                isRepeatable() ? RequestObstacle.STORE_FAILED : RequestObstacle.OUTCOME_UNKNOWN,
-                                delivery);
+        return instance()
+                .mailbox()
+                .letsWait(isRepeatable() ? RequestObstacle.STORE_FAILED : RequestObstacle.OUTCOME_UNKNOWN, delivery);
     }
 
     /** Returns whether this is a tell whose write was never started. Any other handler may have acted by itself. */

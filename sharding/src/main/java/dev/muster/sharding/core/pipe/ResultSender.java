@@ -51,7 +51,7 @@ record ResultSender(NodePipeSink pipe) {
                         request,
                         pipe.origin().context(),
                         pipe.trace(),
-                        pipe.origin().instance().pipeEpoch());
+                        pipe.origin().instance().pipeEpochs());
     }
 
     void offer(RequestDelivery tell) {

@@ -61,9 +61,14 @@ public record RequestDelivery(
     /**
      * The purpose of a tell with the outcome of a pipe that an earlier instance of the entity has started.
      *
-     * @param epoch the entity's pipe epoch when that instance stopped. The result is obsolete in any other
+     * @param epoch the entity's pipe epoch when that instance stopped
+     * @param otherEpoch what the store has instead, if that instance was wrong about the outcome of its last write
      */
-    public record PipeResult(long epoch) implements Purpose {}
+    public record PipeResult(long epoch, long otherEpoch) implements Purpose {
+        public boolean isValidIn(long storedEpoch) {
+            return storedEpoch == epoch || storedEpoch == otherEpoch;
+        }
+    }
 
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
 
