@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,6 +48,10 @@ class StopFinishesWorkTest {
 
         record Report(int number) implements Request<Runner, Void> {}
 
+        record Linger(int awaits) implements Request<Runner, Void> {}
+
+        record Work() implements Request<Runner, Void> {}
+
         record Poll() implements Request<Runner, Void> {}
 
         record Polled() implements Request<Runner, Void> {}
@@ -65,8 +70,17 @@ class StopFinishesWorkTest {
 
         private final List<Carry> kept = new ArrayList<>();
         private final List<Report> reports = new ArrayList<>();
+        private int lingeringAwaits;
 
         Runner() {
+            on(Linger.class, linger -> {
+                lingeringAwaits = linger.awaits();
+                return done();
+            });
+            on(Work.class, work -> {
+                LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+                return done();
+            });
             on(Carry.class, carry -> {
                 if (carry.legsLeft() == 0) {
                     arrived.add(carry.number());
@@ -125,6 +139,10 @@ class StopFinishesWorkTest {
         @Override
         protected void onPassivate() {
             kept.forEach(this::passOn);
+            for (int number = 0; number < lingeringAwaits; number++) {
+                entity(Runner.class, "helper " + number).await(new Work());
+                arrived.add(number);
+            }
             reports.forEach(report -> entity(Runner.class, "coach of " + id()).await(new Carry(report.number(), 0)));
         }
 
@@ -195,6 +213,28 @@ class StopFinishesWorkTest {
         closeTogether(nodes);
 
         assertThat(arrived).containsExactlyInAnyOrderElementsOf(numbersBelow(TELLS));
+    }
+
+    @Test
+    void the_last_hosts_answer_each_other_during_a_long_stop_while_a_call_only_member_keeps_sending() {
+        int awaits = 200;
+        start();
+        start();
+        List<Node> hosts = List.copyOf(nodes);
+        start(builder().calls(Runner.class, Runner::new));
+        Node caller = nodes.get(2);
+        numbersBelow(4)
+                .forEach(number -> caller.entity(Runner.class, "r" + number).await(new Runner.Linger(awaits)));
+
+        CompletableFuture<Void> left = inThread(() -> closeTogether(hosts));
+        for (int number = 0; !left.isDone(); number++) {
+            CompletionStage<Void> unused =
+                    caller.entity(Runner.class, "visitor " + number % 20).ask(new Runner.Ping());
+            LockSupport.parkNanos(5_000_000);
+        }
+
+        left.join();
+        assertThat(arrived).hasSize(4 * awaits);
     }
 
     @Test
@@ -278,13 +318,19 @@ class StopFinishesWorkTest {
     }
 
     private void start() {
-        Node.Builder builder = Node.named("relay")
+        start(builder().entity(Runner.class, Runner::new));
+    }
+
+    private Node.Builder builder() {
+        return Node.named("relay")
                 .profile(Profile.LAN)
                 .host("127.0.0.1")
                 .port(0)
                 .shards(16)
-                .settings(Map.of("pekko.coordinated-shutdown.phases.muster-leave.timeout", budget))
-                .entity(Runner.class, Runner::new);
+                .settings(Map.of("pekko.coordinated-shutdown.phases.muster-leave.timeout", budget));
+    }
+
+    private void start(Node.Builder builder) {
         nodes.add((nodes.isEmpty()
                         ? builder
                         : builder.seeds(nodes.get(0).self().node().address()))

@@ -127,6 +127,9 @@ public final class NodeLeave {
         /** Passivates the entities of the open shards, which keep serving. */
         record PassivateEntities() implements Output {}
 
+        /** Makes the members that stay hold their requests for the next host, or their load could prevent the stop. */
+        record ShutOutStayers() implements Output {}
+
         record StopShards(String typeName) implements Output {}
 
         /** Gives up all shards of a type in one step. Any entity that is left is terminated. */
@@ -352,20 +355,22 @@ public final class NodeLeave {
     }
 
     /**
-     * A shard that is stopping is unreachable, so shards stop only when all entities have passivated, or to shut out the
-     * members that stay. The rounds slow down, or another leaver's long queue would cost an activation for each tell.
+     * A shard that is stopping is unreachable, so shards stop only when all entities have passivated.
+     * The rounds slow down, or another leaver's long queue would cost an activation for each tell.
      */
     private void startRound(long nowNanos, Conditions node, List<Output> outputs) {
         long elapsedNanos = nowNanos - phaseStartNanos;
         nextRoundNanos =
                 nowNanos + Math.min(elapsedNanos / 4, deadlines.repeat().toNanos());
         leastRemaining = Long.MAX_VALUE;
-        boolean shutsOutOthers = isCuttingOff && !leavers.keySet().containsAll(node.peers());
-        if (shutsOutOthers || !hasEntities(node)) {
+        if (!hasEntities(node)) {
             node.hostedTypes().forEach(type -> outputs.add(new Output.StopShards(type)));
-        } else {
-            outputs.add(new Output.PassivateEntities());
+            return;
         }
+        if (isCuttingOff && !leavers.keySet().containsAll(node.peers())) {
+            outputs.add(new Output.ShutOutStayers());
+        }
+        outputs.add(new Output.PassivateEntities());
     }
 
     private static boolean hasEntities(Conditions node) {

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,6 +158,19 @@ public final class OwnershipEpoch {
         List<OwnershipOutput> outputs = requestDrains();
         quiesceIfFlushed(nowNanos, outputs);
         return outputs;
+    }
+
+    /**
+     * Makes some senders close their routes while the shard keeps serving. Nothing waits for their flushes, so they
+     * remain senders for the next hand-off. The caller must ignore their locate requests.
+     */
+    public List<OwnershipOutput> shutOut(Predicate<NodeId> isShutOut) {
+        return state != State.SERVING
+                ? List.of()
+                : senders.stream()
+                        .filter(isShutOut)
+                        .<OwnershipOutput>map(node -> new OwnershipOutput.Drain(node, epoch, round))
+                        .toList();
     }
 
     /** Requests a drain from each sender that has not flushed. It can be repeated, because a request may be lost. */

@@ -230,6 +230,8 @@ public final class GracefulLeave {
             node.transport().sendPausedTells();
         } else if (output instanceof Output.PassivateEntities) {
             node.runningShards().passivateEntities();
+        } else if (output instanceof Output.ShutOutStayers) {
+            node.runningShards().shutOutStayers();
         } else if (output instanceof Output.StopShards stop) {
             node.runningShards().stop(stop.typeName());
         } else if (output instanceof Output.ReleaseType release) {

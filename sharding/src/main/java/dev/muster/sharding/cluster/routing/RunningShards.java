@@ -51,6 +51,10 @@ final class RunningShards {
         }
     }
 
+    synchronized void shutOutStayers() {
+        open.forEach(host -> host.ownerActor().tell(ShardOwnerActor.Signal.SHUT_OUT_STAYERS, ActorRef.noSender()));
+    }
+
     synchronized void passivateEntities() {
         open.forEach(ShardHost::passivateWhileServing);
     }

@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.cluster.handoff.LeaveView;
 import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
 import dev.muster.sharding.cluster.handoff.OwnershipOutput;
 import dev.muster.sharding.cluster.handoff.ShardStopper;
@@ -105,6 +106,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     enum Signal implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         /** Sent by Pekko's shard actor or by the node's leave when the shard must stop on this node. */
         STOP,
+        /** Sent by the node's leave when the shard should serve only the nodes that leave. */
+        SHUT_OUT_STAYERS,
         /** A deadline of the stop may have passed. */
         STOP_DEADLINE,
         /** The router holds an ask from an entity on this node, or such an ask may have ended. */
@@ -177,6 +180,13 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         return isServed;
     }
 
+    private void shutOutStayers() {
+        service = service == Service.EVERYBODY ? Service.LEAVERS : service;
+        LeaveView view = node.gracefulLeave().view();
+        applyOutputs(ownership.shutOut(
+                sender -> !view.reopensShardsFor(typeName, sender, node.self(), router.awaitsSenders())));
+    }
+
     private void open(Service next) {
         service = next;
         CompletableFuture<?> gate = HostingGate.of(getContext().getSystem()).whenOpen();
@@ -223,6 +233,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .matchEquals(Signal.REPEAT, repeat -> applyOutputs(ownership.requestDrains()))
                 .match(Start.class, start -> {})
                 .matchEquals(Signal.STOP, stop -> stopper.onStopRequested())
+                .matchEquals(Signal.SHUT_OUT_STAYERS, signal -> shutOutStayers())
                 .matchEquals(Signal.STOP_DEADLINE, due -> stopper.tick())
                 .match(HandOffPrepared.class, prepared -> stopper.onQuiesced())
                 .match(SendersDrained.class, drained -> stopper.onDetached())
