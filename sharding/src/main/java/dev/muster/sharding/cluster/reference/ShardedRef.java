@@ -15,6 +15,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
 import dev.muster.sharding.core.behavior.PipeTarget;
+import dev.muster.sharding.core.behavior.SentAsks;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.foundation.codec.Cbor;
@@ -392,6 +393,16 @@ public final class ShardedRef<E extends Entity<E>>
         } catch (UnserializableMessage unserializable) {
             return failBeforeSending(unserializable, activity);
         }
+        EntityBehavior handler = key == null && purpose.equals(Purpose.CALL) ? Activation.runningHandler() : null;
+        SentAsks.Ask ofHandler = handler == null
+                ? null
+                : new SentAsks.Ask(new EntityName(type.typeName(), id), request.getClass(), payload);
+        CompletableFuture<?> earlier = handler == null || ofHandler == null
+                ? null
+                : handler.sideEffects().takeEarlierOutcome(ofHandler);
+        if (earlier != null) {
+            return reuseOutcome(earlier, activity);
+        }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
         RequestDelivery delivery = type.toDelivery(id, payload, pending, key, trace)
@@ -400,6 +411,7 @@ public final class ShardedRef<E extends Entity<E>>
                 .withSender(from, register(from));
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (holder == null) {
+                recordEarlyAsk(ofHandler, pending);
                 sendEarlierTells();
             }
             if (send != null) {
@@ -407,10 +419,32 @@ public final class ShardedRef<E extends Entity<E>>
             } else if (holder == null) {
                 send(delivery);
             } else {
-                sendOrDefer(holder, delivery, pending);
+                sendOrDefer(holder, delivery, pending, ofHandler);
             }
         }
         return pending;
+    }
+
+    @SuppressWarnings("unchecked") // An equal request has the same reply type.
+    private static <R> CompletionStage<R> reuseOutcome(
+            CompletableFuture<?> earlier, @Nullable ObservedActivity activity) {
+        if (activity != null) {
+            activity.end(null);
+        }
+        return (CompletionStage<R>) earlier;
+    }
+
+    /** Keeps a later run of the handler from sending this ask again. */
+    private static void recordEarlyAsk(SentAsks.@Nullable Ask ask, PendingAsk<?> pending) {
+        EntityBehavior handler = ask == null ? null : Activation.runningHandler();
+        if (ask != null && handler != null) {
+            try {
+                handler.sideEffects().addSentAsk(ask, pending);
+            } catch (IllegalStateException refused) {
+                pending.completeExceptionally(refused);
+                throw refused;
+            }
+        }
     }
 
     /** A handler's tell through a reference that its entity did not create, for example in an injected service. */
@@ -433,10 +467,15 @@ public final class ShardedRef<E extends Entity<E>>
         }
     }
 
-    private void sendOrDefer(EntityBehavior sendingEntity, RequestDelivery delivery, PendingAsk<?> pending) {
+    private void sendOrDefer(
+            EntityBehavior sendingEntity,
+            RequestDelivery delivery,
+            PendingAsk<?> pending,
+            SentAsks.@Nullable Ask ofHandler) {
         Runnable sendAction = () -> sendDeferred(delivery);
         if (sendingEntity.tryDeferRequest(sendAction)) {
-            pending.setBeforeWaitAction(() -> sendingEntity.sendNowIfDeferred(sendAction));
+            pending.setBeforeWaitAction(
+                    () -> sendingEntity.sendNowIfDeferred(sendAction, () -> recordEarlyAsk(ofHandler, pending)));
         } else {
             send(delivery);
         }

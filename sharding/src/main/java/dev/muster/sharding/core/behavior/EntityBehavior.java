@@ -759,6 +759,11 @@ public final class EntityBehavior {
      * @throws IllegalStateException if {@linkplain #forbidWaiting that is forbidden}; the message is then never sent
      */
     public void sendNowIfDeferred(Runnable sendAction) {
+        sendNowIfDeferred(sendAction, () -> {});
+    }
+
+    /** Like {@link #sendNowIfDeferred(Runnable)}, with a check that can prevent the message by throwing. */
+    public void sendNowIfDeferred(Runnable sendAction, Runnable beforeSend) {
         EntityEnvironment currentEnvironment = environment;
         if (currentEnvironment != null
                 && sideEffects.removeDeferredSend(sendAction, currentEnvironment.currentThread())) {
@@ -767,6 +772,7 @@ public final class EntityBehavior {
                         + "] cannot wait for a reply, because it uses group commit and its messages wait for a later"
                         + " commit. Use pipe(entity(...).ask(...), ...)");
             }
+            beforeSend.run();
             sideEffects.markActedOutside();
             sendAction.run();
         }

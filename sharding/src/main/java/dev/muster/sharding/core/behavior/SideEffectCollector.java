@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.TellReservation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,9 @@ public final class SideEffectCollector {
 
     /** The class of the latest request, for reports about blocked handlers. */
     private @Nullable Class<?> currentRequest;
+
+    /** Null unless the running handler, or an earlier run for its input, has sent an ask at once. */
+    private @Nullable SentAsks sentAsks;
 
     /** Null unless tells are waiting for the end of their handler or write. */
     private @Nullable TellReservation reservation;
@@ -95,6 +99,34 @@ public final class SideEffectCollector {
     /** Returns whether the last handler is known to have started such work. Its direct calls to a service are not visible. */
     public boolean hasActedOutside() {
         return hasActedOutside;
+    }
+
+    /** Is called before a handler, with the asks of the earlier runs for its input. */
+    public void resumeAsks(@Nullable SentAsks earlier) {
+        sentAsks = earlier;
+        if (earlier != null) {
+            earlier.beginNextRun();
+        }
+    }
+
+    /** Is called after a handler. */
+    public @Nullable SentAsks takeSentAsks() {
+        SentAsks taken = sentAsks;
+        sentAsks = null;
+        return taken;
+    }
+
+    /** Returns the outcome of an equal ask that an earlier run of the handler has sent, if there is one. */
+    public @Nullable CompletableFuture<?> takeEarlierOutcome(SentAsks.Ask ask) {
+        CompletableFuture<?> outcome = sentAsks == null ? null : sentAsks.takeOutcomeOf(ask);
+        hasActedOutside |= outcome != null;
+        return outcome;
+    }
+
+    /** See {@link SentAsks#add}. */
+    public void addSentAsk(SentAsks.Ask ask, CompletableFuture<?> outcome) {
+        sentAsks = sentAsks == null ? new SentAsks() : sentAsks;
+        sentAsks.add(ask, outcome);
     }
 
     /** Returns whether the calling thread is in a handler or its reply function. */

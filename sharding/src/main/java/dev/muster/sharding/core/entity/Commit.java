@@ -361,6 +361,10 @@ final class Commit {
         if (mayBeStored && state == State.STARTED && isErasure()) {
             mailbox.shard().unstoredReplies().onErasureFailed(mailbox.entityId());
         }
+        members.forEach(member -> member.turn().keepSentAsks());
+        if (tail != null) {
+            tail.keepSentAsks();
+        }
         List<Turn> failed = new ArrayList<>();
         List<Turn> refused = new ArrayList<>();
         if (tail != null && mustNotRunAgain(tail)) {

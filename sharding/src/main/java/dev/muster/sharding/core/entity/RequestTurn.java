@@ -21,6 +21,7 @@ import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestObstacle;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +76,20 @@ public final class RequestTurn extends Turn {
     @Nullable
     Class<?> unrepeatableRequest() {
         return hasActedOutside() ? requestType : null;
+    }
+
+    @Override
+    protected Object rerunId() {
+        KeyedRequestId id = keyedId();
+        return id == null ? identityOf(delivery) : id;
+    }
+
+    @Override
+    Duration maxRerunDelay() {
+        return isFromCaller() && !delivery.isTell()
+                ? KeyedRequestId.MAX_RESEND_INTERVAL.plusMillis(
+                        Math.max(0, replyTo().remainingMillis()))
+                : super.maxRerunDelay();
     }
 
     @Override
@@ -201,6 +216,7 @@ public final class RequestTurn extends Turn {
 
     private List<BehaviorOutput> receive(Object request) {
         instance().behavior().setServingSender(!isOwnWork());
+        beforeHandler();
         List<BehaviorOutput> result = callHandler(request);
         onHandlerReturned();
         hasSentRequest = instance().behavior().sideEffects().hasSentRequest();
@@ -329,6 +345,12 @@ public final class RequestTurn extends Turn {
                             delivery.label()
                                     + " cannot store its result yet, and does not repeat a handler that has started outside work: "
                                     + reason.getMessage());
+            return;
+        }
+        if (!(reason instanceof WriteBlockedException) && hasSentAsk() && delivery.key() instanceof IdempotencyKey) {
+            // A rollout moves the entity, and its next owner would send the ask again.
+            answer(new BehaviorOutput.Fail(new IllegalStateException(
+                    "it cannot store its result yet, and its handler has sent an ask: " + reason.getMessage())));
             return;
         }
         if (!(reason instanceof WriteBlockedException blocked)) {

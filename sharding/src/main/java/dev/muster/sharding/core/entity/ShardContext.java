@@ -25,6 +25,7 @@ public final class ShardContext {
     private final RequestAdmission admission;
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
+    private final PostponedAsks postponedAsks;
     private final UnreadableEntities unreadableEntities;
     private volatile Consumer<Object> wakeupSchedule = this::tellOwner;
 
@@ -49,6 +50,7 @@ public final class ShardContext {
         this.recentOutcomes =
                 new RecentOutcomes(new KeyedRequests(entities.typeContext().protocol()), entities::scheduleOnce);
         this.unstoredReplies = new UnstoredReplies(entities::scheduleOnce);
+        this.postponedAsks = new PostponedAsks(entities);
         this.unreadableEntities = new UnreadableEntities(entities.typeContext());
     }
 
@@ -84,6 +86,10 @@ public final class ShardContext {
 
     public UnstoredReplies unstoredReplies() {
         return unstoredReplies;
+    }
+
+    PostponedAsks postponedAsks() {
+        return postponedAsks;
     }
 
     public UnreadableEntities unreadableEntities() {

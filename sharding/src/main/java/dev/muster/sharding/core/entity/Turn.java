@@ -2,6 +2,7 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
+import dev.muster.sharding.core.behavior.SentAsks;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.storage.EntityStorage;
@@ -29,6 +30,9 @@ public class Turn {
 
     private static final Duration BLOCKED_DELAY = Duration.ofMillis(500);
 
+    /** Only ends the wait for an input that never comes back, such as a reminder that has been canceled. */
+    private static final Duration MAX_RERUN_DELAY = Duration.ofDays(1);
+
     private final EntityInstance instance;
     private final @Nullable Object input;
     private ActiveObservation observation = ActiveObservation.NONE;
@@ -40,6 +44,7 @@ public class Turn {
     private @Nullable Class<?> handledType;
     private boolean isEnded;
     private boolean hasActedOutside;
+    private @Nullable SentAsks sentAsks;
 
     /** Creates a turn. Its input is null if it only runs a callback or stores delivery state. */
     public Turn(EntityInstance instance, @Nullable Object input) {
@@ -122,12 +127,66 @@ public class Turn {
         enterContext(request, ofInput);
         EntityMailbox mailbox = instance.mailbox();
         observe(mailbox.entities().observer().startHandling(mailbox.entityId(), request, trace));
+        beforeHandler();
         T result = runInScope(userCode);
         onHandlerReturned();
         return result;
     }
 
+    final void beforeHandler() {
+        PostponedAsks postponed = instance.mailbox().shard().postponedAsks();
+        Object id = postponed.isEmpty() ? null : rerunId();
+        instance.behavior()
+                .sideEffects()
+                .resumeAsks(
+                        id == null ? null : postponed.take(instance.mailbox().entityId(), id));
+    }
+
+    /** Returns a value that is equal in all turns of this input, or null if its handler never runs again. */
+    protected @Nullable Object rerunId() {
+        return null;
+    }
+
+    /** Returns the {@link #rerunId} of an input that is not the same as an equal one. */
+    protected static Object identityOf(Object input) {
+        return new Identity(input);
+    }
+
+    private record Identity(Object of) {
+        @Override
+        @SuppressWarnings("ReferenceEquality") // That is its purpose.
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Identity that && of == that.of;
+        }
+
+        @Override
+        public int hashCode() {
+            return System.identityHashCode(of);
+        }
+    }
+
+    /** Returns the time within which the input comes back, if it does. */
+    Duration maxRerunDelay() {
+        return MAX_RERUN_DELAY;
+    }
+
+    final boolean hasSentAsk() {
+        return sentAsks != null;
+    }
+
+    /** Is called when the outputs are given up and the handler may run again; see {@link SentAsks}. */
+    final void keepSentAsks() {
+        Object id = sentAsks == null ? null : rerunId();
+        if (sentAsks != null && id != null) {
+            instance.mailbox()
+                    .shard()
+                    .postponedAsks()
+                    .put(instance.mailbox().entityId(), id, sentAsks, maxRerunDelay());
+        }
+    }
+
     final void onHandlerReturned() {
+        sentAsks = instance.behavior().sideEffects().takeSentAsks();
         hasActedOutside = instance.behavior().sideEffects().hasActedOutside();
     }
 

@@ -83,6 +83,7 @@ final class TurnRunner {
 
     private void refuseWithoutLease(Turn turn, String outcome) {
         end(turn, Result.REFUSED, null);
+        turn.keepSentAsks();
         turn.onLeaseLost();
         mailbox.entities().rejector().rejectNoLease(turn.replyTo(), mailbox.label(), outcome);
     }
@@ -188,6 +189,7 @@ final class TurnRunner {
 
     /** Undoes a turn whose write has to wait for a rollout or for stored messages. */
     private void postpone(Turn turn, RuntimeException reason) {
+        turn.keepSentAsks();
         discardEffects(turn);
         List<BehaviorOutput> instead =
                 reason instanceof WriteBlockedException blocked ? turn.avoidWaiting(blocked) : null;

@@ -188,6 +188,12 @@ final class ReminderSchedule {
         }
 
         @Override
+        protected Object rerunId() {
+            DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(due);
+            return deferred == null ? due : deferred.message();
+        }
+
+        @Override
         protected boolean isStoredWork() {
             return true;
         }

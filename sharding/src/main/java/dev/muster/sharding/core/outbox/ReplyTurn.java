@@ -48,6 +48,11 @@ final class ReplyTurn extends Turn {
         this.outcome = outcome;
     }
 
+    @Override
+    protected Object rerunId() {
+        return message;
+    }
+
     /** Requires a node lease. */
     void handle() {
         try {

@@ -220,6 +220,11 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         isPostponed = false;
         Turn turn = new Turn(instance, this) {
             @Override
+            protected Object rerunId() {
+                return Followed.this;
+            }
+
+            @Override
             protected void onFailed(Throwable cause) {
                 backoffs.recordFailure(mailbox);
             }

@@ -116,6 +116,11 @@ public record Piped(
         }
 
         @Override
+        protected Object rerunId() {
+            return result.sink;
+        }
+
+        @Override
         protected void onLeaseLost() {
             RequestDelivery again = asRepeatableTell();
             if (again != null) {

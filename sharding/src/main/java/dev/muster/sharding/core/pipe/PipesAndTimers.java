@@ -328,6 +328,11 @@ public final class PipesAndTimers implements EntityFeature {
         }
         Turn turn = new Turn(instance, timer) {
             @Override
+            protected @Nullable Object rerunId() {
+                return timer.period() == null ? identityOf(timer) : null;
+            }
+
+            @Override
             protected void retryLater(RuntimeException reason) {
                 if (timer.period() == null) {
                     timers().start(timer, retryDelayFor(reason));

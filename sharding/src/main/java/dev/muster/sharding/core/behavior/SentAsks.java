@@ -1,0 +1,71 @@
+package dev.muster.sharding.core.behavior;
+
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.foundation.request.EntityName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The asks without an idempotency key that the handler of one input has sent before its write, because it has awaited them
+ * or has used a reference from outside its entity. When that handler runs again, an equal ask is not sent, and gets the
+ * outcome of the earlier one. Not thread safe.
+ */
+public final class SentAsks {
+    private final List<Sent> all = new ArrayList<>(1);
+
+    /** The asks of earlier runs that the current one has not repeated. */
+    private final List<Sent> unmatched = new ArrayList<>(0);
+
+    /**
+     * What an ask is recognized by.
+     *
+     * @param payload an immutable request, or the encoded form of any other
+     */
+    public record Ask(EntityName to, Class<?> requestType, Object payload) {}
+
+    private record Sent(Ask ask, CompletableFuture<?> outcome) {
+        boolean hadNoEffect() {
+            return outcome.isCompletedExceptionally()
+                    && outcome.handle((reply, failure) -> PipeCalls.unwrapCause(failure))
+                                    .join()
+                            instanceof EntityException typed
+                    && typed.outcome() == RequestOutcome.NOT_APPLIED;
+        }
+    }
+
+    void beginNextRun() {
+        all.removeIf(Sent::hadNoEffect);
+        unmatched.clear();
+        unmatched.addAll(all);
+    }
+
+    @Nullable
+    CompletableFuture<?> takeOutcomeOf(Ask ask) {
+        for (int index = 0; index < unmatched.size(); index++) {
+            if (unmatched.get(index).ask().equals(ask)) {
+                return unmatched.remove(index).outcome();
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Records an ask that is about to be sent.
+     *
+     * @throws IllegalStateException if it may be an earlier one whose contents have changed, such as a timestamp
+     */
+    void add(Ask ask, CompletableFuture<?> outcome) {
+        if (unmatched.stream()
+                .map(Sent::ask)
+                .anyMatch(earlier -> earlier.to().equals(ask.to()) && earlier.requestType() == ask.requestType())) {
+            throw new IllegalStateException(
+                    "this handler runs again because its write had to wait, and its first run has sent "
+                            + ask.to() + " a " + ask.requestType().getSimpleName()
+                            + " with other contents, which may have taken effect; derive the ask from the request alone, or pass it to pipe(...)");
+        }
+        all.add(new Sent(ask, outcome));
+    }
+}
