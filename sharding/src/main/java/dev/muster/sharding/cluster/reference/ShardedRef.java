@@ -11,6 +11,7 @@ import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
@@ -397,11 +398,11 @@ public final class ShardedRef<E extends Entity<E>>
         SentAsks.Ask ofHandler = handler == null
                 ? null
                 : new SentAsks.Ask(new EntityName(type.typeName(), id), request.getClass(), payload);
-        CompletableFuture<?> earlier = handler == null || ofHandler == null
+        SentAsks.Result earlier = handler == null || ofHandler == null
                 ? null
                 : handler.sideEffects().takeEarlierOutcome(ofHandler);
-        if (earlier != null) {
-            return reuseOutcome(earlier, activity);
+        if (earlier instanceof EarlyAsk sent) {
+            return reuseOutcome(sent.pending(), activity);
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
@@ -434,12 +435,22 @@ public final class ShardedRef<E extends Entity<E>>
         return (CompletionStage<R>) earlier;
     }
 
+    private record EarlyAsk(PendingAsk<?> pending) implements SentAsks.Result {
+        @Override
+        public boolean hadNoEffect() {
+            return pending.isCompletedExceptionally()
+                    && pending.handle((reply, failure) -> failure instanceof EntityException typed
+                                    && typed.outcome() == RequestOutcome.NOT_APPLIED)
+                            .getNow(false);
+        }
+    }
+
     /** Keeps a later run of the handler from sending this ask again. */
     private static void recordEarlyAsk(SentAsks.@Nullable Ask ask, PendingAsk<?> pending) {
         EntityBehavior handler = ask == null ? null : Activation.runningHandler();
         if (ask != null && handler != null) {
             try {
-                handler.sideEffects().addSentAsk(ask, pending);
+                handler.sideEffects().addSentAsk(ask, new EarlyAsk(pending));
             } catch (IllegalStateException refused) {
                 pending.completeExceptionally(refused);
                 throw refused;

@@ -1,11 +1,8 @@
 package dev.muster.sharding.core.behavior;
 
-import dev.muster.sharding.EntityException;
-import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.foundation.request.EntityName;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,24 +23,21 @@ public final class SentAsks {
      */
     public record Ask(EntityName to, Class<?> requestType, Object payload) {}
 
-    private record Sent(Ask ask, CompletableFuture<?> outcome) {
-        boolean hadNoEffect() {
-            return outcome.isCompletedExceptionally()
-                    && outcome.handle((reply, failure) -> PipeCalls.unwrapCause(failure))
-                                    .join()
-                            instanceof EntityException typed
-                    && typed.outcome() == RequestOutcome.NOT_APPLIED;
-        }
+    /** The reply or failure of an ask, which may still be pending. */
+    public interface Result {
+        boolean hadNoEffect();
     }
 
+    private record Sent(Ask ask, Result outcome) {}
+
     void beginNextRun() {
-        all.removeIf(Sent::hadNoEffect);
+        all.removeIf(sent -> sent.outcome().hadNoEffect());
         unmatched.clear();
         unmatched.addAll(all);
     }
 
     @Nullable
-    CompletableFuture<?> takeOutcomeOf(Ask ask) {
+    Result takeOutcomeOf(Ask ask) {
         for (int index = 0; index < unmatched.size(); index++) {
             if (unmatched.get(index).ask().equals(ask)) {
                 return unmatched.remove(index).outcome();
@@ -57,7 +51,7 @@ public final class SentAsks {
      *
      * @throws IllegalStateException if it may be an earlier one whose contents have changed, such as a timestamp
      */
-    void add(Ask ask, CompletableFuture<?> outcome) {
+    void add(Ask ask, Result outcome) {
         if (unmatched.stream()
                 .map(Sent::ask)
                 .anyMatch(earlier -> earlier.to().equals(ask.to()) && earlier.requestType() == ask.requestType())) {
