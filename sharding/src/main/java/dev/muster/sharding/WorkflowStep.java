@@ -168,6 +168,9 @@ public final class WorkflowStep<P, R> {
      * to its step. Call this on a branch, or on a {@link Workflow#parallel} step for all its branches. By default it is
      * left out, and the workflow is stuck if the way back may have changed its request or begun another round of a loop.
      *
+     * <p>This also applies to a step or branch that returns a child with steps that have no compensation. If only a part
+     * of that child's work stands, the workflow is stuck unless the child may repeat it.
+     *
      * @param repeats true for a lookup that each try needs. False for an effect such as a payment, which is then left
      *     out until the step succeeds, even in the next round of a loop
      * @return this step

@@ -10,12 +10,18 @@ import dev.muster.sharding.WorkflowStatus.Phase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests workflows that start other workflows. */
 @Tag("extended")
@@ -45,6 +51,17 @@ class ChildWorkflowsTest {
             return step("pause", plan -> pause(duration));
         }
 
+        /** Adds a child beside a call, and retries both if the call is refused. */
+        void addRetriedChild(@Nullable Boolean repeats, Supplier<CompletionStage<Boolean>> sibling) {
+            WorkflowStep<Plan, Plan> child = branch("child", plan -> running(""));
+            Optional.ofNullable(repeats).ifPresent(child::repeatOnRetry);
+            parallel(
+                            "prepare",
+                            child.keep((plan, result) -> result),
+                            branch("courier", plan -> call(key -> sibling.get())))
+                    .onRefused("prepare");
+        }
+
         void addRefusal() {
             step("refuse", plan -> refuse("sold out"));
         }
@@ -63,6 +80,7 @@ class ChildWorkflowsTest {
     }
 
     private final List<String> log = new ArrayList<>();
+    private final CompletableFuture<Boolean> firstCourier = new CompletableFuture<>();
     private boolean isBroken = true;
     private ClusterKit app;
     private EntityRef<Parent> parent;
@@ -91,6 +109,20 @@ class ChildWorkflowsTest {
         workflow.step("book", plan -> logging(workflow, "book"))
                 .keep((plan, result) -> new Plan(plan.text() + "booked"))
                 .undoWith((plan, why) -> logging(workflow, "cancel " + why.cause()));
+    }
+
+    private void pay(Script<?> workflow) {
+        workflow.step("pay", plan -> logging(workflow, "pay")).keep((plan, result) -> new Plan("paid"));
+    }
+
+    private CompletionStage<Boolean> findCourier() {
+        return firstCourier.isDone() ? completedFuture(true) : firstCourier;
+    }
+
+    private WorkflowStatus refuseCourier() {
+        firstCourier.completeExceptionally(new RequestRejected("no courier"));
+        app.advance(Duration.ofSeconds(5));
+        return parent.await(Parent.status());
     }
 
     private Plan adoptUnlessBroken(Plan result) {
@@ -347,5 +379,79 @@ class ChildWorkflowsTest {
         assertThat(end().phase()).isEqualTo(Phase.DONE);
         assertThat(log).hasSize(1000).doesNotHaveDuplicates();
         assertThat(app.ids(Child.class)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({", pay", "false, pay", "true, pay pay"})
+    void a_retry_repeats_a_completed_child_without_compensations_only_if_that_is_declared(
+            @Nullable Boolean repeats, String expected) {
+        start(w -> w.addRetriedChild(repeats, this::findCourier), this::pay);
+
+        assertThat(refuseCourier().phase()).isEqualTo(Phase.DONE);
+        assertThat(String.join(" ", log)).isEqualTo(expected);
+    }
+
+    @Test
+    void a_retry_leaves_out_a_child_whose_last_call_succeeds_after_the_failure() {
+        CompletableFuture<Boolean> payment = new CompletableFuture<>();
+        start(
+                w -> w.addRetriedChild(false, this::findCourier),
+                w -> w.step(
+                                "pay",
+                                plan -> w.call(key -> {
+                                    log.add("pay");
+                                    return payment;
+                                }))
+                        .keep((plan, result) -> new Plan("paid")));
+        refuseCourier();
+
+        payment.complete(true);
+
+        assertThat(end().phase()).isEqualTo(Phase.DONE);
+        assertThat(parent.await(Parent.awaitResult()).plan()).isEqualTo(new Plan("paid"));
+        assertThat(log).containsExactly("pay");
+    }
+
+    @Test
+    void a_retry_starts_a_child_again_whose_effects_were_all_compensated() {
+        start(w -> w.addRetriedChild(false, this::findCourier), w -> {
+            w.addPause(Duration.ofSeconds(1));
+            book(w);
+        });
+
+        assertThat(refuseCourier().phase()).isEqualTo(Phase.DONE);
+        assertThat(log).containsExactly("book", "cancel PARENT", "book");
+    }
+
+    @Test
+    void a_child_that_was_compensated_in_part_stops_the_retry() {
+        start(w -> w.addRetriedChild(false, this::findCourier), w -> {
+            pay(w);
+            book(w);
+        });
+
+        WorkflowStatus status = refuseCourier();
+
+        assertThat(status.phase()).isEqualTo(Phase.STUCK);
+        assertThat(status.reason()).contains("[prepare/child]", "repeatOnRetry(true)");
+        assertThat(log).containsExactly("pay", "book", "cancel PARENT");
+    }
+
+    @Test
+    void a_refused_child_with_a_lasting_effect_is_retried_once_a_release_declares_that() {
+        start(w -> w.addChild("child").onRefused("child").repeatOnRetry(!isBroken), w -> {
+            pay(w);
+            if (isBroken) {
+                w.addRefusal();
+            }
+        });
+        assertThat(parent.await(Parent.status()).phase()).isEqualTo(Phase.STUCK);
+        assertThat(log).containsExactly("pay");
+
+        isBroken = false;
+        app.restart();
+
+        assertThat(end().phase()).isEqualTo(Phase.DONE);
+        assertThat(log).containsExactly("pay", "pay");
     }
 }

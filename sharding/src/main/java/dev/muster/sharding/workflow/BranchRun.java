@@ -19,6 +19,12 @@ final class BranchRun<P> extends StepRun<P> {
     /** Ends the tag of a message to a child whose reply is only an acknowledgment. The child reports its end itself. */
     static final String CHILD_COMMAND_SUFFIX = ":child";
 
+    /**
+     * Ends the child's id in the report that precedes its last one if undoing it has left an effect. A release that does
+     * not know the suffix finds no such child, and ignores the report.
+     */
+    static final String LASTING_EFFECT_SUFFIX = "\0effect";
+
     private final Owner<P> owner;
     private final ActiveBranch stored;
     private final StepDefinition<P, ?> definition;
@@ -129,7 +135,7 @@ final class BranchRun<P> extends StepRun<P> {
     }
 
     void onChildAborted() {
-        isChildAborted = isCompensatedByChild();
+        isChildAborted = true;
     }
 
     ActiveBranch toStored(long nowMillis) {

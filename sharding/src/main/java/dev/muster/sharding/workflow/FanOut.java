@@ -87,6 +87,9 @@ final class FanOut<P> {
         } else if (isCompensation || (started == owner.keys().size() && !isIncomplete)) {
             if (!isCompensation) {
                 transition.standingBranches().clear(owner.step());
+                if (endsPassWithChild()) {
+                    transition.onLastingEffect();
+                }
             }
             saga.onStepSucceeded(owner.turn(), context.nowMillis());
         } else {
@@ -94,6 +97,14 @@ final class FanOut<P> {
             saga.onBranchesFailed(context.nowMillis());
         }
         return active.isEmpty();
+    }
+
+    /** A child in a loop cannot be undone once its pass is over. */
+    private boolean endsPassWithChild() {
+        return saga.flow().isHeldByParent()
+                && context.definition().find(owner.step()) != null
+                && context.definition().graph().isRepeatable(owner.step())
+                && completed.stream().anyMatch(branch -> !branch.childType().isEmpty());
     }
 
     private void recordIfStanding(CompletedBranch branch) {
@@ -158,11 +169,20 @@ final class FanOut<P> {
                     branch.saga().fail(failure.cause(), failure.reason(), context.nowMillis());
                 }
                 if (branch.hasChild()) {
-                    branch.onChildAborted();
-                    transition.undoChild(branch);
+                    abortChild(branch);
                 }
             }
         }
+    }
+
+    /** A child that another try may leave out has to report its result if its last step succeeds. */
+    private void abortChild(BranchRun<P> branch) {
+        boolean mayComplete = !branch.isCompensatedByChild()
+                || (saga.canContinue() && transition.standingBranches().mayBeLeftOut(owner.step(), branch.key()));
+        if (!mayComplete) {
+            branch.onChildAborted();
+        }
+        transition.undoChild(branch, mayComplete);
     }
 
     /** A call that was returned in this transition starts only after the commit. */

@@ -18,9 +18,14 @@ import org.jspecify.annotations.Nullable;
  * the application has declared {@code repeatOnRetry}, such a branch is <em>in doubt</em>: running it could repeat an
  * effect, and leaving it out could omit one, so the step cannot start. It is stored as a branch without effect under a
  * prefixed key, which a release that does not know the prefix discards.
+ *
+ * <p>A child stands if it has completed and had nothing to compensate. One that has been undone, but whose steps without
+ * a compensation have taken effect, is <em>partly done</em>, and is stored in the same way. It cannot be left out, so its
+ * step starts again only with {@code repeatOnRetry(true)}.
  */
 final class StandingBranches<P> {
     private static final String IN_DOUBT = "\0?";
+    private static final String PARTLY_DONE = "\0!";
 
     private final WorkflowContext<P> context;
     private final SortedMap<String, SortedMap<String, Boolean>> byStep = new TreeMap<>();
@@ -53,6 +58,17 @@ final class StandingBranches<P> {
         }
     }
 
+    void recordPartlyDone(String step, String key) {
+        branchesOf(step).put(PARTLY_DONE + key, false);
+    }
+
+    /** Returns whether a failure transition may lead back to a branch that has not been declared to repeat. */
+    boolean mayBeLeftOut(String step, String key) {
+        return context.definition().find(step) != null
+                && context.definition().graph().isRetried(step)
+                && !Boolean.TRUE.equals(declaredRepeat(step, key));
+    }
+
     void clear(String step) {
         byStep.remove(step);
     }
@@ -69,13 +85,18 @@ final class StandingBranches<P> {
                 .toList();
     }
 
-    /** Throws {@link IllegalStateException} if one of the branches that a step is about to start is in doubt. */
+    /** Throws {@link IllegalStateException} if one of the branches that a step is about to start is in doubt or partly done. */
     void requireNoneInDoubt(String step, List<String> keys) {
         for (String key : keys) {
             if (branchesOf(step).containsKey(IN_DOUBT + key) && declaredRepeat(step, key) == null) {
                 throw new IllegalStateException("[" + StepRun.pathOf(step, key)
                         + "] has succeeded before its step failed, and may be other work by now."
                         + " Declare repeatOnRetry(false) to leave it out, or repeatOnRetry(true) to run it again");
+            }
+            if (branchesOf(step).containsKey(PARTLY_DONE + key) && !Boolean.TRUE.equals(declaredRepeat(step, key))) {
+                throw new IllegalStateException("the child of [" + StepRun.pathOf(step, key)
+                        + "] was undone, but its steps without undo(...) have taken effect, and a new child would repeat them."
+                        + " Declare repeatOnRetry(true) if it may, or skip the step, or undo the workflow");
             }
         }
     }
@@ -87,9 +108,10 @@ final class StandingBranches<P> {
             if (standing.remove(IN_DOUBT + key) != null) {
                 standing.put(key, true);
             }
+            standing.remove(PARTLY_DONE + key);
         }
         standing.entrySet()
-                .removeIf(branch -> !branch.getKey().startsWith(IN_DOUBT)
+                .removeIf(branch -> !hasPrefix(branch.getKey())
                         && (!branch.getValue() || Boolean.TRUE.equals(declaredRepeat(step, branch.getKey()))));
         return keys.stream().filter(key -> !standing.containsKey(key)).toList();
     }
@@ -100,14 +122,19 @@ final class StandingBranches<P> {
         for (String key : keys) {
             others.remove(key);
             others.remove(IN_DOUBT + key);
+            others.remove(PARTLY_DONE + key);
         }
         return others.size();
     }
 
     private List<String> undeclaredKeys(String step) {
         return branchesOf(step).keySet().stream()
-                .filter(key -> !key.startsWith(IN_DOUBT) && declaredRepeat(step, key) == null)
+                .filter(key -> !hasPrefix(key) && declaredRepeat(step, key) == null)
                 .toList();
+    }
+
+    private static boolean hasPrefix(String key) {
+        return key.startsWith(IN_DOUBT) || key.startsWith(PARTLY_DONE);
     }
 
     private void putInDoubt(String step, String key) {

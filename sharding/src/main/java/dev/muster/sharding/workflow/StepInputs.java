@@ -476,13 +476,12 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
     /** Handles the report of a child that has completed or has been undone. */
     @Override
     public Effect<Void> onChildEnded(String childId, boolean isUndone, String reason, String code, int textOffset) {
-        BranchRun<P> branch = transition.activeBranches().stream()
-                .filter(candidate ->
-                        candidate.hasChild() && candidate.child().id().equals(childId))
-                .findFirst()
-                .orElse(null);
+        BranchRun<P> branch = findBranchOf(childId);
         if (branch == null) {
-            return new Effect.Done();
+            return childId.endsWith(BranchRun.LASTING_EFFECT_SUFFIX)
+                    ? onLastingEffect(
+                            childId.substring(0, childId.length() - BranchRun.LASTING_EFFECT_SUFFIX.length()), isUndone)
+                    : new Effect.Done();
         }
         SagaProgress progress = branch.progress();
         boolean isCompensation = progress.phase() == SagaPhase.UNDOING;
@@ -498,5 +497,30 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             branch.saga().onStepSucceeded(progress.turn(), context.nowMillis());
         }
         return transition.toWrite().thenDone();
+    }
+
+    /** Handles the report that undoing a child has left an effect. The report of its end follows. */
+    private Effect<Void> onLastingEffect(String childId, boolean isPartlyDone) {
+        BranchRun<P> branch = findBranchOf(childId);
+        if (branch == null || !(main.saga().canContinue() || main.saga().flow().isHeldByParent())) {
+            return new Effect.Done();
+        }
+        transition.onLastingEffect();
+        String step = main.progress().step();
+        boolean hasKeptResult = branch.progress().phase() == SagaPhase.UNDOING;
+        if (hasKeptResult && !isPartlyDone) {
+            transition.standingBranches().record(step, branch.key());
+        } else {
+            transition.standingBranches().recordPartlyDone(step, branch.key());
+        }
+        return transition.toWrite().thenDone();
+    }
+
+    private @Nullable BranchRun<P> findBranchOf(String childId) {
+        return transition.activeBranches().stream()
+                .filter(candidate ->
+                        candidate.hasChild() && candidate.child().id().equals(childId))
+                .findFirst()
+                .orElse(null);
     }
 }

@@ -213,6 +213,12 @@ final class Transition<P> {
             return new KeepResult<>(plan(), null, false);
         }
         StepDefinition<P, ?> step = Objects.requireNonNull(run.definition());
+        if (isFromOutside
+                && !step.waitsForSignal()
+                && !step.hasCompensation()
+                && !(run instanceof BranchRun<P> branch && branch.hasChild())) {
+            onLastingEffect();
+        }
         if (step.branches() != null) {
             return new KeepResult<>(
                     plan(),
@@ -399,12 +405,17 @@ final class Transition<P> {
         fanOut = null;
     }
 
-    /** Asks the child of a branch to compensate. It may complete instead if the branch has its own compensation. */
-    void undoChild(BranchRun<P> branch) {
+    /** Records an effect that no compensation of this workflow will reverse. */
+    void onLastingEffect() {
+        main.saga().setFlow(main.saga().flow().withLastingEffect());
+    }
+
+    /** Asks the child of a branch to compensate, or to complete if it may and nothing else is left for it to do. */
+    void undoChild(BranchRun<P> branch, boolean mayComplete) {
         sendToChild(
                 branch,
                 context.encodeOwnRequest(context.host()
-                        .createUndoChildRequest(main.saga().failure().reason(), !branch.isCompensatedByChild())));
+                        .createUndoChildRequest(main.saga().failure().reason(), mayComplete)));
     }
 
     /** Asks the completed child of a branch for its final plan, which then arrives like the reply of any entity. */
@@ -567,6 +578,9 @@ final class Transition<P> {
             if (childDepth() > MAX_CHILD_DEPTH) {
                 return new StepAction.Refuse("child workflows may be nested at most " + MAX_CHILD_DEPTH + " deep");
             }
+            if (!flow.fanOuts().containsKey(main.progress().step())) {
+                standingBranches.requireNoneInDoubt(main.progress().step(), List.of(""));
+            }
             // Encodes now, because the child's plan is user code.
             EncodedValue start = child.encodeStart().apply(childDepth());
             return new StepAction.StartChild(child.typeName(), depth -> start);
@@ -599,7 +613,7 @@ final class Transition<P> {
                 branch.onChildStarted(child.typeName());
                 sendToChild(branch, child.encodeStart().apply(childDepth()));
             } else if (action instanceof StepAction.UndoChild) {
-                undoChild(branch);
+                undoChild(branch, false);
             }
         } else if (!(action instanceof StepAction.Ask)) {
             FlowState flow = main.saga().flow();

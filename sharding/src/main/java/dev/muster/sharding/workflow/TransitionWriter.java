@@ -178,8 +178,21 @@ final class TransitionWriter<P> {
         }
         ParentLink parent = after.flowOrEmpty().parent();
         if (parent != null && !parent.isReleased()) {
-            sendUntagged(new EntityName(parent.type(), parent.id()), reportToParent(status));
+            EntityName to = new EntityName(parent.type(), parent.id());
+            if (status.phase() == WorkflowStatus.Phase.UNDONE
+                    && after.flowOrEmpty().hasLastingEffect()) {
+                sendUntagged(to, reportLastingEffect());
+            }
+            sendUntagged(to, reportToParent(status));
         }
+    }
+
+    /** A completed workflow that is undone in a single write has had nothing to compensate. */
+    private Request<?, ?> reportLastingEffect() {
+        boolean isPartlyDone = before.progress().phase() != SagaPhase.DONE;
+        return context.host()
+                .createChildEndedRequest(
+                        context.name().id() + BranchRun.LASTING_EFFECT_SUFFIX, isPartlyDone, "", "", 0);
     }
 
     /** Omits the code while a release that cannot read it is running or kept for a rollback, because the write would wait for its end. */

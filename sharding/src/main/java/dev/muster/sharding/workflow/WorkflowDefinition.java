@@ -189,9 +189,9 @@ public final class WorkflowDefinition<P> implements WorkflowSteps<P> {
                     step::name,
                     "waits for a signal and makes no call, so limit(...) has no meaning for it");
             require(
-                    step.repeatsOnRetry() == null || step.branches() != null,
+                    step.repeatsOnRetry() == null || step.branches() != null || step.kind() == Kind.ACTION,
                     step::name,
-                    "has no branches, so repeatOnRetry(...) has no meaning for it");
+                    "has no branches and no child, so repeatOnRetry(...) has no meaning for it");
             validateUndoOptions(step);
             Branches<P> branches = step.branches();
             for (StepDefinition<P, ?> branch :

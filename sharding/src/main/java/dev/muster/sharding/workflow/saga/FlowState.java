@@ -29,6 +29,19 @@ public record FlowState(
     public static final FlowState EMPTY =
             new FlowState(Collections.emptySortedMap(), null, Collections.emptySortedMap(), List.of(), null);
 
+    /** The entry of {@link #passes} that marks a lasting effect. A release that does not know it copies it unchanged. */
+    private static final String LASTING_EFFECT = "\0effect";
+
+    /** Returns whether this child has had an effect that undoing it does not reverse. */
+    public boolean hasLastingEffect() {
+        return passes.containsKey(LASTING_EFFECT);
+    }
+
+    /** Records such an effect if a parent may start this workflow's work again. */
+    public FlowState withLastingEffect() {
+        return isHeldByParent() && !hasLastingEffect() ? withNextPass(LASTING_EFFECT) : this;
+    }
+
     public int passOf(String step) {
         return passes.getOrDefault(step, 1);
     }
