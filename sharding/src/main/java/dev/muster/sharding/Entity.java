@@ -353,7 +353,7 @@ public abstract class Entity<E extends Entity<E>> {
      * thrown. To handle the failure yourself, use {@link #pipe(CompletionStage, Function, Function)}.
      *
      * <p>An entity with a pending pipe is neither passivated as idle nor evicted, and one with 1000 pending pipes
-     * rejects incoming requests with {@link Overloaded}, so give every stage a timeout. The result follows the entity
+     * rejects asks with {@link Overloaded} and lets tells wait, so give every stage a timeout. The result follows the entity
      * through a move, a restart or an outage of the store, and the function then runs on the instance that has stopped.
      * If a move or a stop cannot wait any longer, the pipe fails with an {@link EntityException} whose outcome is
      * {@link RequestOutcome#UNKNOWN}. The result is lost if the node fails. If the work must complete, record it in the

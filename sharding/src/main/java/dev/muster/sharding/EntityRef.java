@@ -69,11 +69,11 @@ public interface EntityRef<E extends Entity<E>> {
      * Sends a one-way request (fire-and-forget). It takes effect at most once, and the sender learns neither its reply
      * nor its failure.
      *
-     * <p>A tell that cannot run now waits in memory, in order, for an owner, a node lease, the store or the end of a
-     * rolling release. Its handler may run again if its write was postponed or has provably not been stored, so call
+     * <p>A tell that cannot run now waits in memory, in order, for an owner, a node lease, the store, the end of a
+     * rolling release or room for its own work. Its handler may run again if its write was postponed or has provably not been stored, so call
      * other systems in {@code thenRun} or {@code pipeBlocking}. A tell can be lost with a node or with a write whose
-     * outcome is unknown. A handler's tell is dropped, counted and logged if the node has no room for it: it is sent
-     * only after the handler has returned, so there is no caller left to throw {@link Overloaded} to.
+     * outcome is unknown. A handler's tell reserves its room at once, and is sent after the commit. If the handler of a
+     * tell does not catch {@link Overloaded}, that tell waits until the receiver has room.
      *
      * @throws UnserializableMessage if the request cannot be encoded
      * @throws Overloaded if this node has too many messages queued for the entity, its shard or its node; nothing was

@@ -4,6 +4,7 @@ import static dev.muster.sharding.Programmable.failingUntil;
 import static dev.muster.sharding.Programmable.run;
 import static dev.muster.sharding.ProgrammableCluster.OUTBOX_LIMIT;
 import static dev.muster.sharding.ProgrammableNode.PATIENCE;
+import static dev.muster.sharding.core.behavior.EntityBehavior.MAX_PENDING_PIPES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -18,8 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A full outbox delays requests without reordering them, and never blocks the work that would drain it. */
 class BackPressureTest {
@@ -135,6 +140,128 @@ class BackPressureTest {
         isOpen.set(true);
         cluster.kit().advance(Duration.ofMinutes(2));
         cluster.awaitNotes("patient", "first", "second");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_command_that_writes_nothing_does_not_pass_a_blocked_tell(boolean rejects) {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        fill("shop", failingUntil(isOpen));
+        cluster.entity("shop").tell(sendingNote("placed"));
+        Run cancel = run(self -> {
+            if (self.state().contains("placed")) {
+                return self.note("canceled").thenDone();
+            }
+            return rejects ? self.reject("no such order") : self.done();
+        });
+
+        CompletionStage<Void> canceled =
+                cluster.entity("shop").ask(new Programmable.Command(cancel.script()), Duration.ofMinutes(4));
+        cluster.kit().advance(Duration.ofSeconds(130));
+        isOpen.set(true);
+        cluster.kit().await(canceled);
+
+        assertThat(cluster.notes("shop")).containsExactly("placed", "canceled");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false", "1, true", "3, false", "3, true"})
+    void a_receiver_can_call_back_before_it_replies_while_tells_are_blocked(int nodes, boolean callbackSends) {
+        try (ClusterKit kit = ProgrammableCluster.start(TestNode.PATIENT, nodes).kit()) {
+            ProgrammableCluster several = new ProgrammableCluster(kit);
+            AtomicInteger finished = new AtomicInteger();
+            Run coupon = callbackSends
+                    ? sendingNote("coupon")
+                    : run(campaign -> campaign.note("coupon").thenDone());
+            Run job = run(worker -> {
+                Waiting<Void> waiting = new Waiting<>();
+                Run finish = run(self -> {
+                    finished.incrementAndGet();
+                    waiting.replyAll(null);
+                    return self.done();
+                });
+                worker.pipe(worker.other("campaign").ask(coupon), none -> finish);
+                return worker.replyLater(waiting);
+            });
+            several.run(
+                    "campaign",
+                    self -> self.send("dead", Collections.nCopies(OUTBOX_LIMIT - 2, unanswerable()))
+                            .thenDone());
+
+            several.run("feeder", feeder -> {
+                for (int index = 0; index < 12; index++) {
+                    String worker = "worker" + index;
+                    feeder.other("campaign")
+                            .tell(run(self -> self.send(worker, List.of(job)).thenDone()));
+                }
+                return feeder.done();
+            });
+
+            several.advanceUntil(() -> finished.get() == 12);
+        }
+    }
+
+    @Test
+    void the_ask_of_an_entity_stays_behind_its_own_blocked_tell() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        fill("strict", failingUntil(isOpen));
+
+        cluster.run("sender", self -> {
+            self.other("strict").tell(sendingNote("told"));
+            self.pipe(self.other("strict").ask(new Note("asked"), PATIENCE), none -> new Note("answered"));
+            return self.done();
+        });
+        cluster.kit().advance(Duration.ofMillis(500));
+        isOpen.set(true);
+
+        cluster.awaitNotes("strict", "told", "asked");
+    }
+
+    @Test
+    void an_erasure_behind_a_blocked_tell_is_refused_if_a_later_ask_has_written() {
+        AtomicBoolean isOpen = new AtomicBoolean();
+        fill("asked", failingUntil(isOpen));
+        cluster.entity("asked").tell(sendingNote("first"));
+        CompletionStage<Void> erasure = cluster.entity("asked").ask(new Programmable.Erase(), PATIENCE);
+        cluster.kit().advance(Duration.ofMillis(100));
+
+        cluster.run("payer", self -> {
+            self.pipe(self.other("asked").ask(new Note("deposit")), none -> new Note("paid"));
+            return self.done();
+        });
+        cluster.awaitNotes("payer", "paid");
+        isOpen.set(true);
+
+        cluster.advanceUntil(erasure.toCompletableFuture()::isDone);
+        assertThatExceptionOfType(NotOwner.class)
+                .isThrownBy(() -> EntityException.joinAndUnwrap(erasure))
+                .withMessageContaining("was not erased");
+        cluster.awaitNotes("asked", "deposit", "first");
+    }
+
+    @Test
+    void tells_wait_in_order_while_too_many_pipes_are_pending_and_asks_are_refused() {
+        CompletableFuture<String> service = new CompletableFuture<>();
+        List<Integer> started = new ArrayList<>();
+        AtomicInteger ended = new AtomicInteger();
+        Run end = run(self -> {
+            ended.incrementAndGet();
+            return self.done();
+        });
+        List<Integer> numbers =
+                IntStream.range(0, MAX_PENDING_PIPES + 200).boxed().toList();
+        numbers.forEach(number -> cluster.entity("mailer").tell(run(self -> {
+            started.add(number);
+            self.pipe(service, any -> end);
+            return self.done();
+        })));
+        cluster.advanceUntil(() -> started.size() == MAX_PENDING_PIPES);
+        assertThatExceptionOfType(Overloaded.class).isThrownBy(() -> cluster.notes("mailer"));
+
+        service.complete("sent");
+
+        cluster.advanceUntil(() -> ended.get() == numbers.size());
+        assertThat(started).isEqualTo(numbers);
     }
 
     @Test

@@ -33,6 +33,9 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
         }
     }
 
+    /** Runs a script too, but is not of the same class as a blocked {@link Run}. */
+    record Command(String script) implements Request<Programmable, Void> {}
+
     record Note(String text) implements Request<Programmable, Void> {}
 
     record Notes() implements Request<Programmable, List<String>> {}
@@ -42,6 +45,7 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
     Programmable() {
         super(List.of());
         on(Run.class, run -> SCRIPTS.get(run.script()).apply(this));
+        on(Command.class, command -> SCRIPTS.get(command.script()).apply(this));
         on(Note.class, note -> note(note.text()).thenDone());
         on(Notes.class, notes -> reply(state()));
         on(Erase.class, erase -> erase());

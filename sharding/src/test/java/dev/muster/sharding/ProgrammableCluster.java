@@ -16,11 +16,15 @@ record ProgrammableCluster(ClusterKit kit) implements AfterEachCallback {
     static final int OUTBOX_LIMIT = 1000;
 
     static ProgrammableCluster start(EntitySettings settings) {
+        return start(settings, 1);
+    }
+
+    static ProgrammableCluster start(EntitySettings settings, int nodes) {
         return new ProgrammableCluster(ClusterKit.of(
                 ClusterKit.application()
                         .settings(Map.of("muster.once.most", OUTBOX_LIMIT))
                         .entity(Programmable.class, Programmable::new, settings),
-                1));
+                nodes));
     }
 
     EntityRef<Programmable> entity(String id) {

@@ -35,6 +35,11 @@ public interface EntityGateway extends AskTarget {
          */
         default void requireRoomFromHandler(RequestDelivery tell, @Nullable Activation cachedActivation) {}
 
+        /** Returns whether {@link #requireRoomFromHandler} would succeed. */
+        default boolean hasRoomFromHandler(RequestDelivery tell) {
+            return true;
+        }
+
         /** Like {@link #send}, for a handler that has returned. Its tell is not refused for lack of room anymore. */
         default @Nullable Activation sendFromHandler(RequestDelivery delivery, @Nullable Activation cachedActivation) {
             return send(delivery, cachedActivation);

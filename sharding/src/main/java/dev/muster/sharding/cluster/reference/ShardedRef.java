@@ -23,6 +23,7 @@ import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.observation.Tracer;
 import dev.muster.sharding.foundation.request.DeliveryKey;
@@ -521,11 +522,22 @@ public final class ShardedRef<E extends Entity<E>>
 
     /** A handler must learn before its commit that a tell has no room, because nobody could repeat it afterward. */
     private void reserveRoom(EntityBehavior handler, RequestDelivery tell) {
-        route.requireRoomFromHandler(tell, cachedActivation);
-        if (!handler.sideEffects().tryReserveTell(gateway.asks().budget(), tell.estimatedBytes())) {
+        MemoryBudget budget = gateway.asks().budget();
+        int bytes = tell.estimatedBytes();
+        try {
+            route.requireRoomFromHandler(tell, cachedActivation);
+        } catch (Overloaded full) {
+            if (!handler.sideEffects().onTellRefused(full, budget, bytes, () -> route.hasRoomFromHandler(tell))) {
+                throw full;
+            }
+        }
+        if (!handler.sideEffects().tryReserveTell(budget, bytes)) {
             gateway.counters().overloads.increment();
-            throw new Overloaded(tell.label()
+            Overloaded full = new Overloaded(tell.label()
                     + ": the memory budget has no room for more tells of running handlers; nothing was done");
+            if (!handler.sideEffects().onTellRefused(full, budget, bytes, () -> budget.mayOverdraw(bytes))) {
+                throw full;
+            }
         }
     }
 

@@ -122,6 +122,7 @@ final class QueueHandBack {
         }
         if (obstacle == RequestObstacle.SENDER_GONE) {
             takeBackLocally(delivery.withReplyTo(router.region().tellReplyTo())
+                    .withPurpose(delivery.purposeForOtherNode())
                     .withSender(null, isOrphan ? RequestDelivery.ENDED_STAY : RequestDelivery.NO_STAY));
         } else if (delivery.replyTo() instanceof RemoteSender sender) {
             unconfirmed.add(new Stream(sender.from(), sender.stream()));

@@ -317,7 +317,7 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         if (localHost != null) {
             Activation activation = localHost.findOpenActivation(tell.entityId(), cachedActivation);
             Admission admission = localHost.admit(tell, activation);
-            if (admission != Admission.ACCEPTED && !localHost.mayOverdraw(tell, activation)) {
+            if (admission != Admission.ACCEPTED && !mayOverdraw(tell, localHost, activation)) {
                 throw new Overloaded(localHost.refuse(tell, admission));
             }
         } else if (current instanceof RemoteTarget remote) {
@@ -329,6 +329,30 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
             throw new Overloaded(
                     failAsOverloaded(tell, "its shard is moving, and held messages fill the memory budget"));
         }
+    }
+
+    @Override
+    public boolean hasRoomFromHandler(RequestDelivery tell) {
+        Target current = isDelayed(tell, waits) ? holdTarget : target;
+        ShardHost localHost = current == localTarget ? host : null;
+        if (localHost != null) {
+            Activation activation = localHost.findOpenActivation(tell.entityId(), null);
+            return localHost.admit(tell, activation) == Admission.ACCEPTED || mayOverdraw(tell, localHost, activation);
+        }
+        return current instanceof RemoteTarget remote
+                ? remote.streams().admits(tell, leave.view().isLeaving())
+                : hasRoomToHold(tell);
+    }
+
+    private boolean mayOverdraw(RequestDelivery tell, ShardHost localHost, @Nullable Activation receiver) {
+        if (localHost.mayOverdraw(tell, receiver)) {
+            return true;
+        }
+        EntityName name = tell.sender();
+        ShardRouter source = name == null ? null : routerOf(name);
+        ShardHost sourceHost = source == null ? null : source.host;
+        Activation sender = name == null || sourceHost == null ? null : sourceHost.findOpenActivation(name.id(), null);
+        return sender != null && sender.mayPassOn(tell, receiver);
     }
 
     private synchronized boolean hasRoomToHold(RequestDelivery tell) {

@@ -67,6 +67,9 @@ public final class StreamItemCodec {
     /** The code of the purpose that is followed by two pipe epochs. */
     private static final int PIPE_RESULT = 3;
 
+    /** The code of the purpose that is followed by the hash of its sender. */
+    private static final int CALL_FROM_ENTITY = 4;
+
     private static final List<LeaveStatus.Stage> STAGES = List.of(LeaveStatus.Stage.values());
 
     /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
@@ -206,11 +209,13 @@ public final class StreamItemCodec {
     /** Returns whether a request without a key needs the fields that follow its timeout. */
     private static boolean hasPurposeOrStay(RequestDelivery delivery) {
         return delivery.key() == null
-                && (!delivery.purpose().equals(Purpose.CALL) || delivery.senderStay() != RequestDelivery.NO_STAY);
+                && (!delivery.purpose().equals(Purpose.CALL)
+                        || delivery.sender() != null
+                        || delivery.senderStay() != RequestDelivery.NO_STAY);
     }
 
     private static void writePurposeAndStay(RequestDelivery delivery, FrameWriter out) {
-        writePurpose(delivery.purpose(), out);
+        writePurpose(delivery.purposeForOtherNode(), out);
         if (delivery.senderStay() != RequestDelivery.NO_STAY) {
             out.writeVarint(delivery.senderStay());
         }
@@ -304,6 +309,8 @@ public final class StreamItemCodec {
     private static void writePurpose(Purpose purpose, FrameWriter out) {
         if (purpose instanceof RequestDelivery.PipeResult result) {
             out.writeVarint(PIPE_RESULT).writeZigzag(result.epoch()).writeZigzag(result.otherEpoch());
+        } else if (purpose instanceof RequestDelivery.CallFromEntity call) {
+            out.writeVarint(CALL_FROM_ENTITY).writeVarint(call.senderHash());
         } else {
             out.writeVarint(PURPOSES.indexOf(purpose));
         }
@@ -313,6 +320,9 @@ public final class StreamItemCodec {
         long code = in.hasMoreInSection(end) ? in.readVarint() : 0;
         if (code == PIPE_RESULT) {
             return new RequestDelivery.PipeResult(in.readZigzag(), in.readZigzag());
+        }
+        if (code == CALL_FROM_ENTITY) {
+            return new RequestDelivery.CallFromEntity((int) in.readVarintAtMost(Integer.MAX_VALUE));
         }
         return code > 0 && code < PURPOSES.size() ? PURPOSES.get((int) code) : Purpose.CALL;
     }

@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The next state is computed before the write, so an event that cannot be applied is never stored. A handler's side
  * effects (messages, timers and pipes) are released only after its write has committed. A handler that throws, or whose
- * write is rejected, has no effect. While {@value #MAX_PENDING_PIPES} pipes are pending, the host rejects new requests;
- * see {@link #overloadReason}.
+ * write is rejected, has no effect. While {@value #MAX_PENDING_PIPES} pipes are pending, the host rejects new asks and
+ * lets tells wait; see {@link #overloadReason}.
  *
  * <p>Not thread safe, except where a method documents it. The entity instance owns this object.
  */
@@ -384,6 +384,22 @@ public final class EntityBehavior {
         return pendingPipes < MAX_PENDING_PIPES
                 ? null
                 : handlers.typeName() + " [" + id + "] has " + pendingPipes + " pending pipes";
+    }
+
+    /** Returns why an incoming tell has to wait before its handler, or null. */
+    public @Nullable WriteBlockedException checkRoomForTell() {
+        String overloadReason = overloadReason();
+        if (overloadReason != null) {
+            return new WriteBlockedException(
+                    overloadReason, WriteBlockedException.Kind.PIPES, () -> pendingPipes < MAX_PENDING_PIPES);
+        }
+        TellBackPressure backPressure = sideEffects.tellBackPressure();
+        return backPressure == null ? null : backPressure.checkBeforeHandler();
+    }
+
+    /** Is called for the outputs of a handler that has not written, if they will not be performed. */
+    public void discardOutputs(List<BehaviorOutput> outputs) {
+        pendingPipes -= PendingWrite.countPipes(outputs);
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.TellReservation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,23 @@ public final class SideEffectCollector {
 
     /** Null unless tells are waiting for the end of their handler or write. */
     private @Nullable TellReservation reservation;
+
+    private InputSource inputSource = InputSource.CALLER;
+
+    /** The size of the tells of the latest handler. */
+    private long handlerTellBytes;
+
+    /** Null until a tell has had no room. */
+    private @Nullable TellBackPressure tellBackPressure;
+
+    /** Who would repeat the input that is being handled if a tell of its handler had no room. */
+    public enum InputSource {
+        /** Its caller learns of the failure, or Muster has stored the input. */
+        CALLER,
+        /** Muster can run its handler again, because it is a tell to an entity whose state is stored. */
+        REPEATABLE_TELL,
+        NOBODY
+    }
 
     private static final class AttachedEntries {
         /** The list of events or the state to which the entries are attached. */
@@ -228,7 +246,37 @@ public final class SideEffectCollector {
         if (reservation == null) {
             reservation = new TellReservation(budget);
         }
+        handlerTellBytes += bytes;
         return reservation.tryAdd(bytes);
+    }
+
+    public void setInputSource(InputSource source) {
+        inputSource = source;
+    }
+
+    /**
+     * Handles a tell that has no room. Returns true if it may be sent anyway, and false if the caller has to throw.
+     *
+     * @param hasRoom returns whether the same tell would have room now
+     */
+    public boolean onTellRefused(RuntimeException refusal, MemoryBudget budget, int bytes, BooleanSupplier hasRoom) {
+        if (inputSource == InputSource.CALLER) {
+            return false;
+        }
+        if (tellBackPressure == null) {
+            tellBackPressure = new TellBackPressure();
+        }
+        if (inputSource == InputSource.NOBODY || !isHandlerRunning || hasActedOutside) {
+            return tellBackPressure.tryExceed(bytes, budget, hasRoom);
+        }
+        if (handlerTellBytes <= budget.limitBytes() / 2) { // More than that might never fit.
+            tellBackPressure.onRefused(refusal, hasRoom);
+        }
+        return false;
+    }
+
+    public @Nullable TellBackPressure tellBackPressure() {
+        return tellBackPressure;
     }
 
     /** Is called when no deferred tell is left. */
@@ -270,6 +318,7 @@ public final class SideEffectCollector {
         releasingCall = null;
         hasActedOutside = false;
         hasSentRequest = false;
+        handlerTellBytes = 0;
         deferredReplyQueue = null;
         currentRequest = request.getClass();
         isHandlerRunning = true;

@@ -3,19 +3,34 @@ package dev.muster.sharding.core.behavior;
 import java.util.function.BooleanSupplier;
 
 /**
- * Signals that a write cannot start until some of the entity's stored messages have been delivered: the outbox is full,
- * or an erasure is waiting for messages in flight. Nothing was done. The handler is run again later, because the state
- * may have changed by then.
+ * Signals that an input cannot take effect until some of the entity's earlier work has ended. Nothing was done. The
+ * handler is run again later, because the state may have changed by then.
  */
 public final class WriteBlockedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final transient BooleanSupplier canRetry;
-    private final boolean isErasure;
+    private final Kind kind;
+
+    /** What the input waits for. */
+    public enum Kind {
+        /** Room in the outbox. */
+        OUTBOX,
+        /** The outbox messages in flight, before an erasure. */
+        ERASURE,
+        /** The end of a pipe, because too many are pending. */
+        PIPES,
+        /** Room at the receiver of a tell. */
+        RECEIVER
+    }
 
     public WriteBlockedException(String reason, boolean isErasure, BooleanSupplier canRetry) {
+        this(reason, isErasure ? Kind.ERASURE : Kind.OUTBOX, canRetry);
+    }
+
+    public WriteBlockedException(String reason, Kind kind, BooleanSupplier canRetry) {
         super(reason, null, false, false);
-        this.isErasure = isErasure;
+        this.kind = kind;
         this.canRetry = canRetry;
     }
 
@@ -26,6 +41,14 @@ public final class WriteBlockedException extends RuntimeException {
 
     /** Returns whether the handler called {@code forget()}. */
     public boolean isErasure() {
-        return isErasure;
+        return kind == Kind.ERASURE;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+
+    public boolean waitsForStoredMessages() {
+        return kind == Kind.OUTBOX || kind == Kind.ERASURE;
     }
 }

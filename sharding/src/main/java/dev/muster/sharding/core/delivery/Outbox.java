@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -152,6 +153,11 @@ public final class Outbox {
     /** Records a write that {@link #acceptsOverflow} has allowed. */
     public void recordOverflow(long nowMillis) {
         nextOverflowMillis = nowMillis + OVERFLOW_INTERVAL_MILLIS;
+    }
+
+    /** Returns whether a message is waiting for a receiver that meets the condition. */
+    public boolean hasReceiver(Predicate<EntityName> condition) {
+        return queuesByReceiver.keySet().stream().anyMatch(condition);
     }
 
     private boolean fitsWithinLimit(List<OutgoingMessage> newMessages, int limitFactor) {

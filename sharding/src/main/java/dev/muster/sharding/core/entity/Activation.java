@@ -454,10 +454,10 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     private void handleInOrder(EntityInput input) {
         InputQueue queue = queueIfPresent();
         if (queue != null && queue.tryTick(input.message(), shard().areSendersHolding())) {
-            if (entities().hasLease()) { // Repeats the queries that an erasure is waiting for.
-                requireInstance().submit(StoredWork.AWAITED);
-            } else {
+            if (!entities().hasLease()) {
                 queue.excuseStall();
+            } else if (requireInstance().trackerIfPresent() != null) {
+                requireInstance().submit(StoredWork.AWAITED); // Repeats the queries that an erasure is waiting for.
             }
         } else if (input.tryStart(this)) {
             handle(input);

@@ -1,10 +1,12 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.behavior.WriteBlockedException.Kind;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.SenderHash;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -18,9 +20,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The asks and tells of one entity that queue up behind a blocked request. A request is blocked when the outbox is
- * full, or when it erases the entity while outbox messages are in flight. Outbox messages, their replies and reminders
- * never enter the backlog, because handling them may be what unblocks it.
+ * The asks and tells of one entity that queue up behind a blocked request. {@link Kind} lists the reasons for which a
+ * request is blocked. Outbox messages, their replies and reminders never enter the backlog, because handling them may be
+ * what unblocks it. The same goes for the ask of an entity that has no earlier request here, unless it is blocked too.
  *
  * <p>Requests are removed in arrival order, either to be handled or to fail without any effect. They are not returned
  * to the sender for a retry, which could arrive behind a later request.
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>An ask fails shortly before its caller's timeout, so the caller gets a definite failure and not a timeout.
  *   <li>A tell waits without a timeout, because nobody would learn of its failure.
  *   <li>When the backlog is stalled and an ask of another class has used half of its time, the blocked asks ahead of it
- *       fail. Behind a blocked tell, it is tried out of turn, and <em>passes</em> if it writes nothing. Later asks are
+ *       fail. Behind a blocked tell, it is tried out of turn, and <em>passes</em> if it only reads. Later asks are
  *       then tried at once. This keeps an entity readable while one of its receivers is down.
  *   <li>When the shard stops, blocked asks that cannot be handed back fail after a short grace period, and tells may
  *       exceed the outbox's limit.
@@ -59,6 +61,10 @@ final class Backlog {
     private final Set<Entry> queue = new LinkedHashSet<>();
     private final Set<Entry> asks = new LinkedHashSet<>();
     private final Map<String, Entry> byKey = new HashMap<>();
+
+    /** The number of requests from each entity, by its {@link SenderHash}. */
+    private final Map<Integer, Integer> countsBySender = new HashMap<>();
+
     /**
      * The idempotency keys that lost their reserved position, each with the time until which its next attempt must
      * fail.
@@ -72,7 +78,11 @@ final class Backlog {
 
     private BooleanSupplier isUnblocked = () -> true;
     private String reason = "";
-    private boolean isErasure;
+    private Kind kind = Kind.OUTBOX;
+
+    /** A handler whose tell had no room runs again at most once for each tick, because its condition is only a hint. */
+    private boolean awaitsTick;
+
     private long lastProgressNanos;
     /** An ask that has waited too long. The blocked requests ahead of it are failed so that it can run. */
     private @Nullable Entry urgentAsk;
@@ -90,6 +100,7 @@ final class Backlog {
     private long closesAtNanos;
 
     private static final class Entry {
+        private final int sender;
         private RequestDelivery delivery;
         private long expiresAtNanos;
         private long urgentAtNanos;
@@ -104,6 +115,7 @@ final class Backlog {
 
         Entry(RequestDelivery delivery) {
             this.delivery = delivery;
+            this.sender = SenderHash.of(delivery);
         }
 
         @Nullable
@@ -156,6 +168,9 @@ final class Backlog {
         entry.expiresAtNanos = nowNanos + expiresInNanos(delivery);
         entry.urgentAtNanos = nowNanos + (key == null ? remainingNanos(delivery) : askTimeoutNanos) / 2;
         queue.add(entry);
+        if (entry.sender != SenderHash.NO_ENTITY) {
+            countsBySender.merge(entry.sender, 1, Integer::sum);
+        }
         entry.overtakingWritesAtArrival = overtakingWrites;
         if (isAsk) {
             asks.add(entry);
@@ -169,15 +184,48 @@ final class Backlog {
         return true;
     }
 
-    /** Records that the request whose turn it was cannot be handled until the condition holds. */
+    /** Returns whether a new request may be handled ahead of all that are waiting, even if it writes. */
+    boolean mayBypass(RequestDelivery delivery) {
+        boolean isBlocked = blocked != null && blocked == first();
+        if (isBlocked && kind == Kind.PIPES && !isUnblocked.getAsBoolean()) {
+            // Any other request without a key is refused at once, as it is without a backlog.
+            return delivery.isPipeResult() || (!delivery.isTell() && delivery.key() == null);
+        }
+        if (delivery.isTell() || isWaitingToErase()) {
+            return false;
+        }
+        if (delivery.key() instanceof IdempotencyKey key
+                && (byKey.containsKey(key.text()) || overtakenKeys.containsKey(key.text()))) {
+            return false;
+        }
+        int sender = SenderHash.of(delivery);
+        return sender == SenderHash.UNKNOWN_ENTITY
+                ? countsBySender.isEmpty()
+                : sender != SenderHash.NO_ENTITY
+                        && !countsBySender.containsKey(sender)
+                        && !countsBySender.containsKey(SenderHash.UNKNOWN_ENTITY);
+    }
+
+    /** Returns whether this is the request that {@link #poll} has returned last. */
+    @SuppressWarnings("ReferenceEquality") // Two requests may be equal.
+    boolean isRunning(@Nullable Object request) {
+        return running != null && running.delivery == request;
+    }
+
+    /** Records that the request whose turn it was waits for stored messages until the condition holds. */
     void block(String blockReason, boolean isErasure, BooleanSupplier condition) {
+        block(blockReason, isErasure ? Kind.ERASURE : Kind.OUTBOX, condition);
+    }
+
+    /** Records that the request whose turn it was cannot be handled until the condition holds. */
+    void block(String blockReason, Kind blockKind, BooleanSupplier condition) {
         Entry tried = running;
         if (tried != null && tried != first()) {
             tried.cannotPass = true;
             running = null;
             return;
         }
-        if (tried != null && isErasure && isOvertakenByWrite()) {
+        if (tried != null && blockKind == Kind.ERASURE && isOvertakenByWrite()) {
             finishRunning(lastProgressNanos);
             onFailure.accept(
                     tried.delivery,
@@ -185,7 +233,8 @@ final class Backlog {
                             + " was not erased, because a message that arrived after this request has changed it"));
             return;
         }
-        this.isErasure = isErasure;
+        kind = blockKind;
+        awaitsTick = blockKind == Kind.RECEIVER;
         running = null;
         blocked = first();
         reason = blockReason;
@@ -259,7 +308,7 @@ final class Backlog {
                     return null;
                 }
                 remove(first);
-            } else if (first != blocked || isUnblocked.getAsBoolean()) {
+            } else if (first != blocked || (!awaitsTick && isUnblocked.getAsBoolean())) {
                 running = first;
                 return first.delivery;
             } else if (first.delivery.isTell()) {
@@ -305,10 +354,11 @@ final class Backlog {
      * requests.
      */
     void tick(long nowNanos) {
+        awaitsTick = false;
         finishRunning(nowNanos);
         List.copyOf(asks).forEach(ask -> removeIfExpired(ask, nowNanos));
         overtakenKeys.values().removeIf(untilNanos -> nowNanos - untilNanos >= 0);
-        if (isOverdue(nowNanos) && !isErasure && blocked != null && blocked.delivery.isTell()) {
+        if (isOverdue(nowNanos) && kind == Kind.OUTBOX && blocked != null && blocked.delivery.isTell()) {
             unblock(); // It may exceed the outbox's limit now, at the rate that applies to messages.
         }
         if (blocked == null || nowNanos - lastProgressNanos < STALL_NANOS) {
@@ -402,7 +452,7 @@ final class Backlog {
 
     /** Returns whether the first request is waiting to erase the entity. */
     boolean isWaitingToErase() {
-        return isErasure && blocked != null && blocked == first();
+        return kind == Kind.ERASURE && blocked != null && blocked == first();
     }
 
     private void finishRunning(long nowNanos) {
@@ -465,7 +515,11 @@ final class Backlog {
     }
 
     private void remove(Entry entry) {
-        int bytes = queue.remove(entry) ? entry.delivery.estimatedBytes() : 0;
+        int bytes = 0;
+        if (queue.remove(entry)) {
+            bytes = entry.delivery.estimatedBytes();
+            countsBySender.computeIfPresent(entry.sender, (sender, count) -> count == 1 ? null : count - 1);
+        }
         if (asks.remove(entry)) {
             askBytes -= bytes;
         } else {

@@ -211,7 +211,7 @@ final class Commit {
         if (!(turn.effect() instanceof BehaviorOutput.StoreDeliveryState)) {
             instance.behavior().onStateReplaced();
             Backlog backlog = mailbox.backlogIfPresent();
-            if (backlog != null && !turn.isFromCaller() && addsErasableData(turn)) {
+            if (backlog != null && !backlog.isRunning(turn.input()) && addsErasableData(turn)) {
                 backlog.onBypassingWrite(turn instanceof RequestTurn);
             }
         }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The messages that an entity has taken from its mailbox and cannot handle yet. They wait in the {@link Stash} while it
- * recovers or writes, and in the {@link Backlog} behind a request that needs stored messages to be delivered first. It
+ * recovers or writes, and in the {@link Backlog} behind a request that needs earlier work to end first. It
  * outlives a failed instance. An idle entity has none. Not thread safe.
  */
 final class InputQueue {
@@ -171,16 +171,26 @@ final class InputQueue {
                     entities.typeContext().settings().askTimeout(), entities.rejector()::rejectExpired, nowNanos());
             backlog.add(delivery, nowNanos());
             scheduleTick(backlog);
+        } else if (!backlog.isRunning(delivery)) { // It has bypassed the backlog in vain.
+            add(backlog, delivery);
+            return;
         }
-        backlog.block(String.valueOf(blocked.getMessage()), blocked.isErasure(), blocked::canRetry);
+        backlog.block(String.valueOf(blocked.getMessage()), blocked.kind(), blocked::canRetry);
     }
 
-    /** Queues an ask or a tell behind the blocked request. Returns false if no request is blocked. */
+    /** Queues an ask or a tell behind the blocked request. Returns false if there is none, or it may be bypassed. */
     boolean tryQueueBehindBlocked(RequestDelivery delivery) {
-        if (backlog != null && !backlog.add(delivery, nowNanos())) {
-            entities.rejector().rejectOverloaded(delivery, backlog.size());
+        if (backlog == null || backlog.mayBypass(delivery)) {
+            return false;
         }
-        return backlog != null;
+        add(backlog, delivery);
+        return true;
+    }
+
+    private void add(Backlog current, RequestDelivery delivery) {
+        if (!current.add(delivery, nowNanos())) {
+            entities.rejector().rejectOverloaded(delivery, current.size());
+        }
     }
 
     /** Lets the backlog's time pass. Returns false for any message other than its tick. */

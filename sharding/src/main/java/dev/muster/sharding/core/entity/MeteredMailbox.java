@@ -162,15 +162,30 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     /** Returns whether the entity holds less than it could on an otherwise idle node. Thread safe; may be stale. */
     public final boolean isBelowLargestShare() {
+        return heldBytes() < entities.budget().limitBytes() / 8 * 3 && waitingRequests() < entities.maxQueuedRequests();
+    }
+
+    /**
+     * Returns whether this entity, whose own tells are blocked, may send a tell to a receiver without room because that
+     * holds no more than it does. Every cycle of full entities has one that may, so they do not deadlock. Thread safe; may
+     * be stale.
+     */
+    public final boolean mayPassOn(RequestDelivery tell, @Nullable MeteredMailbox receiver) {
+        MemoryBudget budget = entities.budget();
+        long receiverBytes = receiver == null ? 0 : receiver.heldBytes();
+        return blockedTells() != null
+                && receiverBytes <= Math.min(heldBytes(), budget.limitBytes() / 2)
+                && budget.mayOverdraw(tell.estimatedBytes());
+    }
+
+    private long heldBytes() {
         MessageNode top = peek();
         InputQueue waiting = queue;
         long heldBytes =
                 takenBytes + (top == null ? 0 : top.stackedBytes()) + (waiting == null ? 0 : waiting.bytes(true));
         WaitingTells tells = waitingTells;
         WaitingTellCharge blocked = blockedTells();
-        return heldBytes + (tells == null ? 0 : tells.heldBytes()) + (blocked == null ? 0 : blocked.bytes())
-                        < entities.budget().limitBytes() / 8 * 3
-                && waitingRequests() < entities.maxQueuedRequests();
+        return heldBytes + (tells == null ? 0 : tells.heldBytes()) + (blocked == null ? 0 : blocked.bytes());
     }
 
     /** Thread safe; the result may be stale. */

@@ -82,7 +82,8 @@ public final class RequestAdmission {
             return;
         }
         String overloadReason = instance.behavior().overloadReason();
-        if (overloadReason != null && delivery.key() == null) {
+        boolean mayWait = delivery.isTell() && instance.behavior().environment().waitsForOutbox();
+        if (overloadReason != null && delivery.key() == null && !mayWait) {
             rejectOverloaded(delivery, overloadReason);
             return;
         }

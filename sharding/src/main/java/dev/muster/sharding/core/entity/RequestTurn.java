@@ -4,7 +4,10 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.SideEffectCollector.InputSource;
+import dev.muster.sharding.core.behavior.TellBackPressure;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
@@ -21,6 +24,7 @@ import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestObstacle;
+import dev.muster.sharding.foundation.request.SenderHash;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -141,11 +145,7 @@ public final class RequestTurn extends Turn {
 
     /** Runs the handler of the decoded request, and performs its outputs. */
     void handle(Object request) {
-        DeliveryTracker tracker = instance().trackerIfPresent();
-        WriteBlockedException blocked = tracker == null
-                ? null
-                : tracker.checkBackPressure(
-                        requestType, waitsForRoom(), instance().behavior());
+        WriteBlockedException blocked = checkBeforeHandler();
         if (blocked != null) {
             block(blocked);
             return;
@@ -154,19 +154,100 @@ public final class RequestTurn extends Turn {
         ObservedActivity activity =
                 mailbox.entities().observer().startHandling(mailbox.entityId(), request.getClass(), delivery.trace());
         if (activity == null) {
-            perform(runInContext(() -> receive(request)));
+            performOrWait(runInContext(() -> receive(request)));
             return;
         }
         if (delivery.request() instanceof EncodedValue encoded) {
             activity.setSizeBytes(encoded.cbor().size());
         }
         observe(activity);
-        perform(runInScope(() -> receive(request)));
+        performOrWait(runInScope(() -> receive(request)));
+    }
+
+    private @Nullable WriteBlockedException checkBeforeHandler() {
+        EntityBehavior behavior = instance().behavior();
+        if (!isStateStored() && isPassing() && !isDeclaredQuery()) { // A change of its fields could not be undone.
+            return notItsTurn();
+        }
+        WriteBlockedException blocked =
+                delivery.isTell() && !delivery.isPipeResult() ? behavior.checkRoomForTell() : null;
+        DeliveryTracker tracker = instance().trackerIfPresent();
+        return blocked != null || tracker == null
+                ? blocked
+                : tracker.checkBackPressure(requestType, waitsForRoom(), behavior);
+    }
+
+    private void performOrWait(List<BehaviorOutput> outputs) {
+        EntityBehavior behavior = instance().behavior();
+        TellBackPressure backPressure = behavior.sideEffects().tellBackPressure();
+        WriteBlockedException blocked = null;
+        if (outputs.get(0) instanceof BehaviorOutput.Fail fail) {
+            blocked = backPressure == null || hasActedOutside() ? null : backPressure.checkFailure(fail.cause());
+        } else if (isPassing() && !behavior.hasPendingWrite() && isAnswerToCommand(outputs)) {
+            behavior.discardOutputs(outputs);
+            blocked = notItsTurn();
+        }
+        if (blocked == null) {
+            perform(outputs);
+        } else {
+            block(blocked);
+        }
+    }
+
+    /**
+     * Returns whether outputs without a write do more than return a value. They then decide about a command, which may
+     * depend on the tells that are waiting.
+     */
+    private boolean isAnswerToCommand(List<BehaviorOutput> outputs) {
+        BehaviorOutput answer = outputs.get(outputs.size() - 1);
+        return !isDeclaredQuery()
+                && (answer instanceof BehaviorOutput.Reject
+                        || (answer instanceof BehaviorOutput.Reply && outputs.size() > 1)
+                        || instance().typeContext().protocol().hasVoidReply(requestType));
+    }
+
+    private boolean isDeclaredQuery() {
+        return delivery.isQuery() || instance().mailbox().entities().isQuery(delivery.request());
+    }
+
+    private static WriteBlockedException notItsTurn() {
+        return new WriteBlockedException("an earlier tell is waiting", false, () -> true);
+    }
+
+    private boolean isStateStored() {
+        return instance().typeContext().protocol().isPersistent();
+    }
+
+    @Override
+    InputSource inputSource() {
+        if (!delivery.isTell()) {
+            return InputSource.CALLER;
+        }
+        return isStateStored() ? InputSource.REPEATABLE_TELL : InputSource.NOBODY;
+    }
+
+    @Override
+    boolean isCallbackToFullOutbox() {
+        DeliveryTracker tracker = instance().trackerIfPresent();
+        Outbox outbox = tracker == null || delivery.isTell() ? null : tracker.outbox();
+        int sender = outbox == null ? SenderHash.NO_ENTITY : SenderHash.of(delivery);
+        if (outbox == null || sender == SenderHash.NO_ENTITY) {
+            return false;
+        }
+        List<DeliveryEntry> entries =
+                instance().behavior().hasPendingWrite() ? instance().behavior().pendingDeliveryEntries() : List.of();
+        return !outbox.hasRoomFor(entries.stream()
+                        .filter(DeliveryEntry.OutgoingMessage.class::isInstance)
+                        .map(DeliveryEntry.OutgoingMessage.class::cast)
+                        .toList())
+                && outbox.hasReceiver(receiver -> SenderHash.of(receiver) == sender);
     }
 
     /** Rejects the request without its handler. A message stores that, or a late copy of it could still be accepted. */
     void reject(Object request, BehaviorOutput.Reject rejection) {
-        if (delivery.isFromCaller()) {
+        if (isPassing() && !isDeclaredQuery()) { // The check may depend on the tells that are waiting.
+            block(notItsTurn());
+        } else if (delivery.isFromCaller()) {
             isRefused = true;
             perform(List.of(rejection));
         } else {
@@ -234,7 +315,7 @@ public final class RequestTurn extends Turn {
     private List<BehaviorOutput> callHandler(Object request) {
         EntityBehavior behavior = instance().behavior();
         if (delivery.key() == null) {
-            return instance().turns().isCollecting()
+            return instance().turns().isCollecting() || isPassing()
                     ? behavior.receiveWithoutCommit(request)
                     : behavior.receive(request);
         }
@@ -358,7 +439,8 @@ public final class RequestTurn extends Turn {
             return;
         }
         String text = delivery.label() + " cannot do this yet: " + blocked.getMessage();
-        Outbox outbox = instance().getOrCreateTracker().outbox();
+        DeliveryTracker tracker = instance().trackerIfPresent();
+        Outbox outbox = tracker == null ? null : tracker.outbox();
         if (isFromCaller() && instance().behavior().environment().waitsForOutbox()) {
             instance().mailbox().getOrCreateQueue().block(delivery, blocked);
         } else if (isFromCaller()) {

@@ -3,6 +3,7 @@ package dev.muster.sharding.core.entity;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.SentAsks;
+import dev.muster.sharding.core.behavior.SideEffectCollector.InputSource;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.storage.EntityStorage;
@@ -83,9 +84,15 @@ public class Turn {
     final boolean waitsForRoom() {
         Backlog backlog = instance.mailbox().backlogIfPresent();
         return isFromCaller()
+                && !isCallbackToFullOutbox()
                 && !(backlog != null
                         && replyTo().isOneWay()
                         && backlog.isOverdue(instance.mailbox().platform().nanoTime()));
+    }
+
+    /** Returns whether the input is an ask from a receiver of the outbox, which may need its reply to make room. */
+    boolean isCallbackToFullOutbox() {
+        return false;
     }
 
     public ReplyTo replyTo() {
@@ -118,7 +125,12 @@ public class Turn {
     }
 
     final <T extends @Nullable Object> T runInContext(Supplier<T> userCode) {
+        instance.behavior().sideEffects().setInputSource(inputSource());
         return instance.mailbox().runInContext(context, userCode);
+    }
+
+    InputSource inputSource() {
+        return input == null || isStoredWork() ? InputSource.CALLER : InputSource.NOBODY;
     }
 
     /** Runs a handler inside a new timer and span, which stay open until the turn has ended. */

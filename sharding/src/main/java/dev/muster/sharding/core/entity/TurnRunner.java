@@ -200,7 +200,9 @@ final class TurnRunner {
         }
         end(turn, Result.REFUSED, null);
         turn.retryLater(reason);
-        if (reason instanceof WriteBlockedException blocked) {
+        if (reason instanceof WriteBlockedException blocked
+                && blocked.waitsForStoredMessages()
+                && instance.trackerIfPresent() != null) {
             instance.submit(blocked.isErasure() ? StoredWork.AWAITED_BY_ERASURE : StoredWork.AWAITED);
         }
     }

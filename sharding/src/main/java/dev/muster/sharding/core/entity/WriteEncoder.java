@@ -56,7 +56,10 @@ final class WriteEncoder {
                     : storage.persist(List.of(), RequestContext.empty(), () -> prepareDeliveryChanges(turn, List.of()));
         }
         Backlog backlog = instance.mailbox().backlogIfPresent();
-        if (backlog != null && effect instanceof BehaviorOutput.DeferReply && backlog.isPassing(turn.input())) {
+        if (backlog != null
+                && effect instanceof BehaviorOutput.DeferReply
+                && turn.isFromCaller()
+                && (backlog.isPassing(turn.input()) || !backlog.isRunning(turn.input()))) {
             backlog.onPassedWithoutReply();
         }
         if (backlog != null && effect instanceof BehaviorOutput.Erase) {
@@ -78,7 +81,7 @@ final class WriteEncoder {
 
     private static void requireOwnTurn(Turn turn) {
         if (turn.isPassing()) {
-            throw new WriteBlockedException("an earlier tell is waiting for its outbox", false, () -> true);
+            throw new WriteBlockedException("an earlier tell is waiting", false, () -> true);
         }
     }
 

@@ -70,6 +70,9 @@ public record RequestDelivery(
         }
     }
 
+    /** The purpose of an ordinary call that has crossed the network from an entity with this {@link SenderHash}. */
+    public record CallFromEntity(int senderHash) implements Purpose {}
+
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
 
     /** A delivery, its queue node and a record without large components. */
@@ -163,6 +166,13 @@ public record RequestDelivery(
                 purpose,
                 sender,
                 senderStay);
+    }
+
+    /** Returns the purpose that another node gets, which takes the place of the {@link #sender}. */
+    public Purpose purposeForOtherNode() {
+        return sender != null && key == null && purpose == Purpose.CALL
+                ? new CallFromEntity(SenderHash.of(sender))
+                : purpose;
     }
 
     public RequestDelivery withPurpose(Purpose newPurpose) {

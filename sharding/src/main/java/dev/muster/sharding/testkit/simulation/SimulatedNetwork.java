@@ -109,7 +109,7 @@ final class SimulatedNetwork {
         Message message = new Message(
                 origin,
                 origin.node().currentParticipant(),
-                sent.withPurpose(delivery.purpose())
+                sent.withPurpose(delivery.purposeForOtherNode())
                         .withSender(origin.node().index() == position ? delivery.sender() : null),
                 owner,
                 replyTo.correlationId(),
