@@ -71,6 +71,26 @@ class TellsWithoutLeaseTest {
         }
     }
 
+    @Test
+    void a_tell_that_stores_nothing_runs_once_and_sends_when_the_lease_returns() {
+        ProgrammableCluster cluster = ProgrammableCluster.start(EntitySettings.defaults());
+        try (ClusterKit app = cluster.kit()) {
+            AtomicInteger runs = new AtomicInteger();
+
+            cluster.entity("relay").tell(Programmable.run(self -> {
+                runs.incrementAndGet();
+                self.other("receiver").tell(new Programmable.Note("relayed"));
+                app.cluster().setLeaseCheck(node -> false);
+                return self.done();
+            }));
+            app.advance(Duration.ofSeconds(3));
+            app.cluster().setLeaseCheck(node -> true);
+
+            cluster.awaitNotes("receiver", "relayed");
+            assertThat(runs).hasValue(1);
+        }
+    }
+
     static Stream<Named<EntitySettings>> settings() {
         EntitySettings plain = EntitySettings.defaults();
         return Stream.of(

@@ -172,15 +172,14 @@ class TwoReleasesTest {
         // On a busy machine the ask may time out during an attempt, whose outcome is then unknown, so retry the
         // assertion.
         patiently()
-                .untilAsserted(
-                        () -> assertThat(till.ask(new NewTill.Refund(1)))
-                                .failsWithin(1, TimeUnit.MINUTES)
-                                .withThrowableThat()
-                                .havingCause()
-                                .isInstanceOf(NotOwner.class)
-                                .withMessageMatching(
-                                        "Till \\[t] cannot do this yet: Till has no request \\[Refund]; probably a new release is being rolled out; "
-                                                + "nothing was stored\\. The request was sent \\d+ times in \\d+ ms; retry later"));
+                .untilAsserted(() -> assertThat(till.ask(new NewTill.Refund(1)))
+                        .failsWithin(1, TimeUnit.MINUTES)
+                        .withThrowableThat()
+                        .havingCause()
+                        .isInstanceOf(NotOwner.class)
+                        .withMessageMatching(
+                                "Till \\[t] cannot do this yet: Till has no request \\[Refund]; probably a new release is being rolled out; "
+                                        + "nothing was stored, retry later"));
 
         patiently().until(() -> {
             till.tell(new NewTill.Refund(2));

@@ -10,6 +10,7 @@ import dev.muster.sharding.testkit.simulation.SimulatedStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -222,18 +223,36 @@ class WaitingTellsTest {
     }
 
     @Test
-    void tells_wait_for_a_rollout_in_order_while_asks_pass_them() {
+    void tells_wait_for_a_rollout_in_order_while_reads_pass_them_and_writes_time_out() {
         start();
         setRollout(true);
 
         tape.tell(new Tape.Mark(1));
         tape.tell(new Tape.Add(2));
         app.advance(LONG);
-        tape.await(new Tape.Add(0));
+        assertThat(tape.await(new Tape.Get())).isEmpty();
+        assertThatThrownBy(() -> tape.await(new Tape.Add(0))).isInstanceOf(NotOwner.class);
+        CompletionStage<?> patient = tape.ask(new Tape.Add(3), LONG);
+        tape.tell(new Tape.Add(4));
+        app.advance(Duration.ofSeconds(5));
+        setRollout(false);
+        app.await(patient);
+
+        assertThat(tape.await(new Tape.Get())).containsExactly(1, 2, 3, 4);
+        assertThat(dropped()).isZero();
+    }
+
+    @Test
+    void an_ask_that_waits_for_a_rollout_fails_if_a_later_write_of_its_sender_goes_ahead() {
+        start();
+        setRollout(true);
+
+        CompletionStage<?> overtaken = tape.ask(new Tape.Mark(1), LONG);
+        tape.await(new Tape.Add(2));
         setRollout(false);
 
-        assertThat(tape.await(new Tape.Get())).containsExactly(0, 1, 2);
-        assertThat(dropped()).isZero();
+        assertThatThrownBy(() -> app.await(overtaken)).hasCauseInstanceOf(NotOwner.class);
+        assertThat(tape.await(new Tape.Get())).containsExactly(2);
     }
 
     @Test

@@ -126,8 +126,9 @@ class WritesDuringRolloutTest {
     }
 
     @Test
-    void a_request_is_retried_without_side_effects_until_its_result_can_be_stored() {
-        CompletableFuture<Integer> drawn = diary.ask(new Diary.Draw("ask")).toCompletableFuture();
+    void a_keyed_request_is_retried_without_side_effects_until_its_result_can_be_stored() {
+        CompletableFuture<Integer> drawn =
+                diary.once("key").ask(new Diary.Draw("ask")).toCompletableFuture();
 
         assertThat(diary.await(new Diary.Write("dear diary")))
                 .as("the only event")
@@ -148,7 +149,8 @@ class WritesDuringRolloutTest {
     void a_deferred_request_keeps_waiting_while_the_write_that_replies_to_it_is_postponed() {
         CompletableFuture<String> spectator =
                 diary.ask(new Diary.AwaitDrawing()).toCompletableFuture();
-        CompletableFuture<Integer> drawn = diary.ask(new Diary.Draw("ask")).toCompletableFuture();
+        CompletableFuture<Integer> drawn =
+                diary.once("key").ask(new Diary.Draw("ask")).toCompletableFuture();
         diary.await(new Diary.Write("dear diary"));
         assertThat(spectator).isNotDone();
 
@@ -171,16 +173,18 @@ class WritesDuringRolloutTest {
                 .withMessageStartingWith(
                         "Diary [d] cannot do this yet: members of another release serve, too, and cannot read")
                 .withMessageContaining("Drawn")
-                .withMessageContaining("; nothing was stored. The request was sent ");
+                .withMessageContaining("; nothing was stored, retry later");
     }
 
     @Test
     void tells_and_requests_from_the_entity_itself_are_retried_too() {
-        diary.tell(new Diary.Draw("tell"));
         diary.await(new Diary.DrawLater());
         assertThat(diary.await(new Diary.Write("dear diary")))
                 .as("the only event")
                 .isEqualTo(1);
+        diary.tell(new Diary.Draw("tell"));
+        assertThat(diary.ask(new Diary.Write("behind the tell"), Duration.ofSeconds(2)))
+                .failsWithin(1, TimeUnit.MINUTES);
 
         rollout.update(null, false);
 

@@ -498,6 +498,9 @@ final class Model {
                     entity(input.target).hasErasedWithThenRun,
                     "Only an erasure with thenRun may cut off a message",
                     input);
+        } else if (reason.contains("a later request has changed it")) {
+            require(mayBeOvertakenErasure(input), "Only a write may overtake an erasure", input);
+            count(RarePath.ERASURE_OVERTAKEN);
         } else if (reason.equals("discarded by an operator")) {
             require(input.mayBeDiscarded, "Only an operator may discard a message", input);
         } else {
@@ -525,6 +528,7 @@ final class Model {
             for (Input reminder : entity.reminders.values()) {
                 require(
                         reminder.mayBeFinished()
+                                || mayBeOvertakenErasure(reminder)
                                 || reminder.lastAttemptOr(reminder.due).isAfter(limit),
                         "A due reminder must keep firing",
                         reminder);
@@ -554,7 +558,9 @@ final class Model {
         List<Input> unfinished = new ArrayList<>();
         for (EntityModel entity : entities.values()) {
             entity.reminders.values().stream()
-                    .filter(reminder -> reminder.isRepeating ? !reminder.mayBeDiscarded : !reminder.mayBeFinished())
+                    .filter(reminder -> reminder.isRepeating
+                            ? !reminder.mayBeDiscarded
+                            : !reminder.mayBeFinished() && !mayBeOvertakenErasure(reminder))
                     .forEach(unfinished::add);
             for (List<Input> queue : entity.sent.values()) {
                 for (Input message : queue) {
@@ -570,9 +576,10 @@ final class Model {
     }
 
     /** An erasure makes a response unnecessary if the response or its message would erase the same entity. */
-    private static boolean isResponseFinished(EntityModel sender, Input message, Input response) {
+    private boolean isResponseFinished(EntityModel sender, Input message, Input response) {
         boolean erasesSender = response.erases() || (message.erases() && message.target.equals(sender.address));
         return response.mayBeFinished()
+                || mayBeOvertakenErasure(response)
                 || message.mayBeDiscarded
                 || (erasesSender && Objects.requireNonNull(message.cause).generation < sender.generation);
     }
@@ -602,6 +609,16 @@ final class Model {
                     "Nothing may be lost when nothing fails",
                     input);
         }
+    }
+
+    /** Stored work is refused if another input has written between two of its attempts to erase the entity. */
+    private boolean mayBeOvertakenErasure(Input input) {
+        if (!input.erases() || input.attempts.isEmpty()) {
+            return false;
+        }
+        Attempt last = input.attempts.get(input.attempts.size() - 1);
+        return attempts.subList(attempts.indexOf(input.attempts.get(0)), attempts.indexOf(last)).stream()
+                .anyMatch(other -> other.isCommitted && other.input.target.equals(input.target));
     }
 
     /** A request does not erase its entity if a message has written while it waited. */

@@ -90,12 +90,12 @@ final class Deployment {
         }
         workload.stop();
         staying().forEach(node -> node.startShards(LedgerRelease.ACCOUNT));
-        Oracle oracle = new Oracle(ledger);
+        Oracle oracle = new Oracle(ledger, cluster.nodes());
         long endNanos = ledger.now() + MAX_SETTLING_TIME.toNanos();
         do {
             scheduler.advance(Duration.ofSeconds(1));
         } while (ledger.now() < endNanos && ledger.entries().stream().anyMatch(oracle::isOpen));
-        oracle.check(cluster.nodes());
+        oracle.check();
     }
 
     private void operate(int remaining) {

@@ -96,8 +96,8 @@ final class Handlers {
             }
         }
         workload.expireLeaseIfDue(node);
-        entry.hasLostLeaseInHandler |= !node.hasLease();
-        if (name.type().equals(LedgerRelease.SESSION) && node.hasLease()) {
+        // Without a lease, the instance is kept only for a tell. An ask is refused, and a pipe's result comes again.
+        if (name.type().equals(LedgerRelease.SESSION) && (node.hasLease() || entry.mode == Mode.TELL)) {
             entry.effects++;
         }
         return effect.apply(outgoing);

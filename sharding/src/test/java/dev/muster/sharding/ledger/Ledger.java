@@ -21,9 +21,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +40,6 @@ final class Ledger implements RoutedCluster.Observer {
     private final List<Incident> incidents = new ArrayList<>();
     private final List<String> violations = new ArrayList<>();
     private final Map<EntityName, RoutedNode> passivating = new HashMap<>();
-    private final Map<EntityName, NavigableSet<Long>> activationNanos = new HashMap<>();
     private final Custody custody = new Custody();
     private VirtualScheduler scheduler;
     private int handlerRuns;
@@ -118,6 +115,7 @@ final class Ledger implements RoutedCluster.Observer {
         }
         Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
         note(() -> entry + (failure == null ? " is answered" : " fails with " + failure));
+        entry.endedNanos = now();
         if (failure == null) {
             entry.isAnswered = true;
         } else if (failure instanceof EntityException typed) {
@@ -129,18 +127,11 @@ final class Ledger implements RoutedCluster.Observer {
 
     void onActivate(EntityName entity, RoutedNode node) {
         note(() -> node + " activates " + entity.id() + " in shard " + node.shardOf(entity.type(), entity.id()));
-        activationNanos
-                .computeIfAbsent(entity, first -> new TreeSet<>(List.of(Long.MAX_VALUE)))
-                .add(now());
         RoutedNode former = passivating.get(entity);
         if (former != null && former.hasLease()) {
             violations.add(
                     "An entity started during its onPassivate: " + entity.id() + " on " + node + " and " + former);
         }
-    }
-
-    long nextActivationNanos(EntityName entity, long afterNanos) {
-        return activationNanos.get(entity).higher(afterNanos);
     }
 
     void onRolloutEnded(RoutedNode node) {

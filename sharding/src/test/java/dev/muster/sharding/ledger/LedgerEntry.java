@@ -70,6 +70,7 @@ final class LedgerEntry {
     int position;
 
     long handledNanos;
+    long endedNanos;
 
     @Nullable
     RoutedNode handledOn;
@@ -81,7 +82,6 @@ final class LedgerEntry {
     EntityException failure;
 
     boolean hasUnclearWrite;
-    boolean hasLostLeaseInHandler;
 
     LedgerEntry(int id, Origin origin, EntityName recipient, Mode mode, Work work, long sentNanos) {
         this.id = id;

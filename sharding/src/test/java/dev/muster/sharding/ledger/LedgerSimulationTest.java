@@ -104,6 +104,26 @@ class LedgerSimulationTest {
                 .isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {4633, 4836})
+    void a_tell_that_cannot_run_again_outlasts_a_failure_of_the_wake_up_schedule(int seed) {
+        assertThat(runMuted(seed, Profile.FULL, new EnumMap<>(RarePath.class), null))
+                .isEmpty();
+    }
+
+    @Test
+    void an_outage_that_ends_after_the_last_attempt_exhausts_the_stop_budget() {
+        assertThat(runMuted(1865, Profile.FULL, new EnumMap<>(RarePath.class), null))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {110, 440, 1836})
+    void a_tell_that_waits_for_a_rollout_does_not_stall_the_entities_that_ask_its_recipient(int seed) {
+        assertThat(runMuted(seed, Profile.FULL, new EnumMap<>(RarePath.class), null))
+                .isEmpty();
+    }
+
     @Test
     void a_seed_repeats() {
         for (int seed = 1; seed <= 10; seed++) {

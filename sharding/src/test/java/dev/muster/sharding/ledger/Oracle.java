@@ -1,6 +1,7 @@
 package dev.muster.sharding.ledger;
 
 import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.ledger.LedgerEntry.Mode;
 import dev.muster.sharding.ledger.LedgerEntry.Work;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
@@ -15,17 +16,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that each accepted request took effect exactly once and in order, or that its caller got a truthful failure. A
- * missing or overtaken request needs one of the causes that the manual lists, and that cause must have hit this request.
+ * request may be missing only after a dead process, a write of unknown outcome or an exhausted stop budget, and that cause
+ * must have hit this request. Only an ask that writes nothing may pass a waiting tell.
  */
 final class Oracle {
     /** The part of a leave's budget in which it must keep working. It does not come from the code that is checked. */
     static final Duration WORKING_BUDGET = Duration.ofSeconds(45);
 
-    private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The manual's interval between two attempts to reach the store. An outage lasts until the next one. */
+    private static final long STORE_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Ledger ledger;
+    private final List<RoutedNode> nodes;
 
-    Oracle(Ledger ledger) {
+    Oracle(Ledger ledger, List<RoutedNode> nodes) {
+        this.nodes = nodes;
         this.ledger = ledger;
     }
 
@@ -44,14 +49,15 @@ final class Oracle {
         return !entry.hasCaller() && entry.effects == 0 && entry.failure == null && !entry.isDiscarded();
     }
 
-    void check(List<RoutedNode> nodes) {
+    void check() {
         ledger.entries().forEach(this::checkOutcome);
         nodes.forEach(this::checkLeave);
         checkOrder();
         checkAvailability();
     }
 
-    /** A failure may be truthful and still needless. Joins and leaves alone must not fail the asks of a node that stays. */
+    /** A failure may be truthful and still needless. Joins and leaves alone must not fail the asks of a node that
+     * stays, except that a write must not pass a tell that waits for a rollout. */
     private void checkAvailability() {
         if (!isAnyUnderWay(
                 0,
@@ -68,9 +74,22 @@ final class Oracle {
             ledger.entries().stream()
                     .filter(entry -> entry.work == Work.PLAIN
                             && entry.mode != Mode.REUSED_KEY
-                            && entry.origin.node().isStaying())
-                    .forEach(entry -> require(entry.failure == null, "A request failed without a disturbance", entry));
+                            && entry.origin.node().isStaying()
+                            && entry.failure != null)
+                    .forEach(entry -> require(
+                            entry.hasCaller() && (isBehindWaitingTell(entry) || isUnsent(entry)),
+                            "A request failed without a disturbance",
+                            entry));
         }
+    }
+
+    private boolean isBehindWaitingTell(LedgerEntry ask) {
+        return isTellWaitingForRollout(ask.recipient, ask.sentNanos, ask.endedNanos);
+    }
+
+    /** An ask leaves with the commit of its handler, so it times out unsent if that write is postponed. */
+    private static boolean isUnsent(LedgerEntry ask) {
+        return ask.mode == Mode.ASK && ask.isDiscarded() && ask.runs == 0;
     }
 
     private void checkOutcome(LedgerEntry entry) {
@@ -123,23 +142,11 @@ final class Oracle {
             return null;
         }
         LedgerEntry parent = entry.origin.parent();
-        if (entry.hasUnclearWrite || (parent != null && parent.hasUnclearWrite) || hasFailedAfterOutsideWork(entry)) {
+        if (entry.hasUnclearWrite || (parent != null && parent.hasUnclearWrite)) {
             return RarePath.MISSING_AFTER_UNCLEAR_WRITE;
         }
-        if (entry.hasLostLeaseInHandler
-                && (entry.work == Work.AWAIT
-                        || entry.work == Work.ASK
-                        || entry.recipient.type().equals(LedgerRelease.SESSION))) {
-            return RarePath.MISSING_AFTER_LEASE_EXPIRY;
-        }
-        if (entry.isPipeResult() && parent != null && isWorkRestarted(parent)) {
-            return RarePath.MISSING_AFTER_RESTARTED_WORK;
-        }
-        if (entry.work == Work.NEW_FEATURE
-                && ledger.incidents(RarePath.ROLLBACK, entry.sentNanos, Long.MAX_VALUE)
-                        .findAny()
-                        .isPresent()) {
-            return RarePath.MISSING_AFTER_WITHDRAWN_RELEASE;
+        if (entry.work == Work.NEW_FEATURE && hasOutlivedItsRelease(entry)) {
+            return RarePath.MISSING_AFTER_LAST_PROCESS_OF_RELEASE;
         }
         RoutedNode holder = ledger.custody().lastHolderOf(entry);
         if (holder.hasCrashed()) {
@@ -148,37 +155,17 @@ final class Oracle {
         return hasExhaustedBudget(holder) ? RarePath.MISSING_AFTER_EXHAUSTED_BUDGET : null;
     }
 
-    /** A write that sends messages can fail in the wake-up schedule, before it reaches the journal. */
-    private boolean hasFailedAfterOutsideWork(LedgerEntry entry) {
-        return entry.work == Work.ASK
-                && entry.runs > 0
-                && isAnyUnderWay(entry.handledNanos, entry.handledNanos + SECOND_NANOS, RarePath.STORE_OUTAGE)
-                && ledger.entries().stream()
-                        .anyMatch(member -> member.work == Work.SEND
-                                && member.recipient.equals(entry.recipient)
-                                && member.runNanos.contains(entry.handledNanos));
-    }
-
-    /** A pipe for a deferred reply is dropped once a later instance on the same node has started another such pipe. */
-    private boolean isWorkRestarted(LedgerEntry ask) {
-        if (ask.work != Work.PIPE || !ask.hasCaller()) {
-            return false;
-        }
-        long restartNanos = ledger.nextActivationNanos(ask.recipient, ask.handledNanos);
-        return ledger.entries().stream()
-                .anyMatch(later -> later.work == Work.PIPE
-                        && later.hasCaller()
-                        && later.recipient.equals(ask.recipient)
-                        && later.handledOn == ask.handledOn
-                        && later.handledNanos >= restartNanos);
+    /** Only a process of the new release can read such a tell. All are dead, its sender's too, and none will start. */
+    private boolean hasOutlivedItsRelease(LedgerEntry tell) {
+        return isAnyUnderWay(tell.sentNanos, Long.MAX_VALUE, RarePath.ROLLBACK)
+                && nodes.stream().noneMatch(node -> node.isRunning() && LedgerRelease.isNewOn(node));
     }
 
     private static boolean hasExhaustedBudget(RoutedNode node) {
         return node.leaveTime().compareTo(WORKING_BUDGET) >= 0;
     }
 
-    /** A leave that simply hangs would excuse every loss, so using up the budget needs a cause too. An entity
-     * notices the end of an outage up to a second later. */
+    /** A leave that simply hangs would excuse every loss, so using up the budget needs a cause too. */
     private void checkLeave(RoutedNode node) {
         if (hasExhaustedBudget(node)) {
             ledger.count(RarePath.EXHAUSTED_BUDGET);
@@ -192,11 +179,8 @@ final class Oracle {
                     hasUnrunnableTell
                             || isAnyUnderWay(endNanos, endNanos, RarePath.LONG_PASSIVATION)
                             || (hasNoSuccessor
-                                    && isAnyUnderWay(
-                                            endNanos - SECOND_NANOS,
-                                            endNanos,
-                                            RarePath.STORE_OUTAGE,
-                                            RarePath.ENDLESS_LOOP)),
+                                    && (isAnyUnderWay(endNanos - STORE_RETRY_NANOS, endNanos, RarePath.STORE_OUTAGE)
+                                            || isAnyUnderWay(endNanos, endNanos, RarePath.ENDLESS_LOOP))),
                     "A leave used up its budget without a cause",
                     node);
         }
@@ -219,11 +203,10 @@ final class Oracle {
                 int index = handled.size();
                 for (; index > 0 && handled.get(index - 1).position > later.position; index--) {
                     LedgerEntry earlier = handled.get(index - 1);
-                    RarePath cause = findCauseOfOvertaking(earlier, later);
-                    if (cause == null) {
-                        ledger.violations().add("A request was overtaken: " + earlier + " by " + later);
+                    if (isReadAheadOfWaitingTell(earlier, later)) {
+                        ledger.count(RarePath.READ_PASSED_WAITING_TELL);
                     } else {
-                        ledger.count(cause);
+                        ledger.violations().add("A request was overtaken: " + earlier + " by " + later);
                     }
                 }
                 handled.add(index, later);
@@ -231,22 +214,23 @@ final class Oracle {
         }
     }
 
-    private @Nullable RarePath findCauseOfOvertaking(LedgerEntry earlier, LedgerEntry later) {
-        return (earlier.hasCaller() || later.hasCaller()) && hasWaitedForRollout(earlier)
-                ? RarePath.OVERTAKEN_IN_ROLLOUT
-                : null;
+    /** Of the requests with an effect, only an ask that starts a pipe writes nothing to an account. */
+    private boolean isReadAheadOfWaitingTell(LedgerEntry earlier, LedgerEntry later) {
+        return earlier.mode == Mode.TELL
+                && later.hasCaller()
+                && later.work == Work.PIPE
+                && isTellWaitingForRollout(earlier.recipient, later.handledNanos, later.handledNanos);
     }
 
-    /** A tell also waits behind another one that the rollout holds up. Tells keep their order among themselves. */
-    private boolean hasWaitedForRollout(LedgerEntry entry) {
+    /** Returns whether a tell that needs the new release was accepted, and had not run, at some time in a period. */
+    private boolean isTellWaitingForRollout(EntityName recipient, long fromNanos, long toNanos) {
         return ledger.entries().stream()
-                .filter(other -> other.work == Work.NEW_FEATURE && other.sentNanos <= ledger.rolloutEndNanos())
-                .anyMatch(other -> other == entry
-                        || (!entry.hasCaller()
-                                && !other.hasCaller()
-                                && other.recipient.equals(entry.recipient)
-                                && other.sentNanos <= entry.handledNanos
-                                && (other.effects == 0 || other.handledNanos >= entry.sentNanos)));
+                .anyMatch(tell -> tell.work == Work.NEW_FEATURE
+                        && tell.mode == Mode.TELL
+                        && tell.failure == null
+                        && tell.recipient.equals(recipient)
+                        && tell.sentNanos <= Math.min(toNanos, ledger.rolloutEndNanos())
+                        && (tell.effects == 0 || tell.handledNanos >= fromNanos));
     }
 
     private void require(boolean holds, String violation, Object subject) {

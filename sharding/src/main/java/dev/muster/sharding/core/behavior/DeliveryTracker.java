@@ -18,6 +18,7 @@ import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.RetryState;
 import dev.muster.sharding.core.delivery.StoredReplies;
 import dev.muster.sharding.core.delivery.StoredReply;
+import dev.muster.sharding.core.delivery.WaitingRequests;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
@@ -163,12 +164,14 @@ public final class DeliveryTracker {
         return (outbox != null && outbox.size() > 0) || (reminders != null && reminders.firstDue(nowMillis) != null);
     }
 
-    /** Returns whether a message was answered, a sender removed from the inbox, or a reply archived or renewed since the last write. */
+    /** Returns whether the outbox, the inbox, the replies or the waiting requests have changed since the last write. */
     public boolean hasUnstoredProgress() {
         Outbox outbox = outbox();
         Inbox inbox = inbox();
         StoredReplies replies = replies();
+        WaitingRequests waiting = deliveryState == null ? null : deliveryState.waitingRequests();
         return (outbox != null && outbox.hasUnstoredSettlements())
+                || (waiting != null && !waiting.unstoredEntries().isEmpty())
                 || (inbox != null && inbox.hasUnstoredEvictions())
                 || (replies != null && replies.hasUnstoredChanges());
     }
@@ -465,6 +468,10 @@ public final class DeliveryTracker {
     /** See {@link DeliveryState#endPipeEpoch}. */
     public void endPipeEpoch() {
         getOrCreateState().endPipeEpoch();
+    }
+
+    public WaitingRequests getOrCreateWaitingRequests() {
+        return getOrCreateState().getOrCreateWaitingRequests();
     }
 
     private DeliveryState getOrCreateState() {

@@ -27,13 +27,20 @@ public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) 
         WireFields.write(message.message(), out);
         WireFields.write(answer, out);
         EncodedValue request = new EncodedValue("", new Cbor(out.toBytes()));
-        return new Reminder(
-                "muster-reply-" + message.number(), dueMillis, request, "", message.trace(), message.context());
+        return new Reminder(reminderNameOf(message), dueMillis, request, "", message.trace(), message.context());
+    }
+
+    public static String reminderNameOf(OutgoingMessage message) {
+        return "muster-reply-" + message.number();
+    }
+
+    static boolean isStoredIn(Reminder reminder) {
+        return reminder.request().name().isEmpty();
     }
 
     /** Decodes the reply that is stored in a reminder, or returns null if it is an ordinary reminder. */
     public static @Nullable DeferredOutboxReply fromReminder(Reminder reminder) {
-        if (!reminder.request().name().isEmpty()) {
+        if (!isStoredIn(reminder)) {
             return null;
         }
         FrameReader in = new FrameReader(reminder.request().cbor().bytes(), VERSION);

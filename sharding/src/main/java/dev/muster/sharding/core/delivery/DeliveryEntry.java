@@ -156,6 +156,24 @@ public sealed interface DeliveryEntry {
     /** Makes the results of all earlier instances' pipes obsolete, because their work was started again or erased. */
     record PipeEpoch(long number) implements DeliveryEntry {}
 
+    /**
+     * Adds, changes or removes one of the {@link WaitingRequests}.
+     *
+     * @param number its position in their order
+     * @param id a hash that identifies the request
+     * @param expiresAtMillis the time after which the request no longer comes, or 0 to remove it
+     * @param isOvertaken whether a later request has written
+     */
+    record WaitingRequest(long number, long id, long expiresAtMillis, boolean isOvertaken) implements DeliveryEntry {
+        public WaitingRequest ended() {
+            return new WaitingRequest(number, 0, 0, false);
+        }
+
+        boolean hasEnded() {
+            return expiresAtMillis == 0;
+        }
+    }
+
     /** Removes a reminder that has fired for the last time or was canceled. */
     record ReminderRemoved(String name) implements DeliveryEntry {}
 }

@@ -25,6 +25,8 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Encodes and decodes a {@link DeliveryRecord}. There are two formats. The older one contains only stored replies, and
@@ -41,6 +43,12 @@ public final class DeliveryRecordCodec {
 
     /** So is a {@link DeliveryEntry.PipeEpoch}. */
     private static final String PIPE_EPOCH_PREFIX = "muster-pipes ";
+
+    /** So is a {@link DeliveryEntry.WaitingRequest}, whose numbers are hexadecimal. */
+    private static final String WAITING_FORMAT = "muster-waiting %x %x %x %b";
+
+    private static final Pattern WAITING_PATTERN =
+            Pattern.compile("muster-waiting" + " (0|[1-9a-f][0-9a-f]{0,15})".repeat(3) + " (true|false)");
 
     private static final ReminderRemoved CONTEXT_MARK = new ReminderRemoved("");
     private static final String CONTEXT_PREFIX = "muster-context ";
@@ -229,6 +237,10 @@ public final class DeliveryRecordCodec {
             writeEntry(new ReminderRemoved(ERASING_PREFIX + erasing.number()), out);
         } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
             writeEntry(new ReminderRemoved(PIPE_EPOCH_PREFIX + epoch.number()), out);
+        } else if (entry instanceof DeliveryEntry.WaitingRequest waiting) {
+            String name = WAITING_FORMAT.formatted(
+                    waiting.number(), waiting.id(), waiting.expiresAtMillis(), waiting.isOvertaken());
+            writeEntry(new ReminderRemoved(name), out);
         } else if (entry instanceof DeliveryEntry.RepliesArchived archived) {
             writeEntry(new ReminderRemoved(RepliesArchivedText.encode(archived)), out);
         } else {
@@ -276,6 +288,14 @@ public final class DeliveryRecordCodec {
         DeliveryEntry archived = RepliesArchivedText.decode(name);
         if (archived != null) {
             return archived;
+        }
+        Matcher waiting = WAITING_PATTERN.matcher(name);
+        if (waiting.matches()) {
+            return new DeliveryEntry.WaitingRequest(
+                    Long.parseUnsignedLong(waiting.group(1), 16),
+                    Long.parseUnsignedLong(waiting.group(2), 16),
+                    Long.parseUnsignedLong(waiting.group(3), 16),
+                    Boolean.parseBoolean(waiting.group(4)));
         }
         if (isMark(ERASING_PREFIX, name)) {
             return new DeliveryEntry.MessageErases(Long.parseLong(name.substring(ERASING_PREFIX.length())));

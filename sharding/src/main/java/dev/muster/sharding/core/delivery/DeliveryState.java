@@ -45,6 +45,7 @@ public final class DeliveryState {
     private @Nullable Outbox outbox;
     private @Nullable Inbox inbox;
     private @Nullable Reminders reminders;
+    private @Nullable WaitingRequests waitingRequests;
     private RequestContext processContext = RequestContext.empty();
     private long pipeEpoch;
     private long otherPipeEpoch;
@@ -117,6 +118,8 @@ public final class DeliveryState {
         } else if (entry instanceof Reminder || entry instanceof ReminderRemoved) {
             reminders = reminders == null ? new Reminders() : reminders;
             reminders.apply(entry);
+        } else if (entry instanceof DeliveryEntry.WaitingRequest waiting) {
+            getOrCreateWaitingRequests().apply(waiting);
         } else if (entry instanceof DeliveryEntry.ProcessContext) {
             processContext = entry.context();
         } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
@@ -205,6 +208,18 @@ public final class DeliveryState {
         return inbox;
     }
 
+    /** Returns the waiting requests, or null if there has never been one. */
+    public @Nullable WaitingRequests waitingRequests() {
+        return waitingRequests;
+    }
+
+    public WaitingRequests getOrCreateWaitingRequests() {
+        if (waitingRequests == null) {
+            waitingRequests = new WaitingRequests();
+        }
+        return waitingRequests;
+    }
+
     /** Returns the reminders, or null if the entity has never set one. */
     public @Nullable Reminders reminders() {
         return reminders;
@@ -223,6 +238,9 @@ public final class DeliveryState {
         }
         if (inbox != null) {
             entries.addAll(inbox.unstoredEvictions());
+        }
+        if (waitingRequests != null) {
+            entries.addAll(waitingRequests.unstoredEntries());
         }
         if (needsNewPipeEpoch) {
             otherPipeEpoch = 1 + Math.floorMod(seed, PIPE_EPOCH_BOUND);
@@ -303,6 +321,9 @@ public final class DeliveryState {
         }
         if (reminders != null) {
             entries.addAll(reminders.all());
+        }
+        if (waitingRequests != null) {
+            entries.addAll(waitingRequests.allEntries());
         }
         if (pipeEpoch != 0) {
             entries.add(new DeliveryEntry.PipeEpoch(pipeEpoch));

@@ -187,6 +187,10 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             if (verdict.turn().instance() == instance) {
                 perform(lifecycle().onErasureChecked(verdict.reasonToWait().isEmpty(), conditions), verdict);
             }
+        } else if (message instanceof TurnRunner.LeaseWait wait) {
+            if (wait.instance() == instance) {
+                continueWithLease(wait);
+            }
         } else if (message instanceof NoLease refused) {
             if (refused.instance() == instance) {
                 getOrCreateQueue().removeIf(this::tryHoldForLease); // The lease may be back already.
@@ -198,11 +202,27 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         return true;
     }
 
+    private void continueWithLease(TurnRunner.LeaseWait wait) {
+        if (!hasLease()) {
+            tellAfter(FeatureInput.NO_LEASE_DELAY, wait);
+            return;
+        }
+        lifecycle().onWaitEnded();
+        try {
+            wait.next().run();
+            perform(lifecycle().onInputHandled());
+        } catch (EntityFailure failure) {
+            onHandlerFailed(failure);
+        }
+    }
+
     /** A wake-up that was stored after the lease expired may be unknown to the shard's next owner. */
     private void startWaitingWrite(WakeupEntry.Registered registration) {
         Throwable failure = registration.failure();
         if (!entities().hasLease()) {
-            perform(lifecycle().onLeaseLostBeforeWrite());
+            if (!tryKeepWrite(new NotOwner("its node has no lease"))) {
+                perform(lifecycle().onLeaseLostBeforeWrite());
+            }
         } else if (failure == null) {
             registration.write().run();
         } else if (!tryKeepWrite(failure)) {
@@ -796,6 +816,13 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     @Override
     boolean isReplaced(RequestDelivery delivery) {
         return instance != null && instance.behavior().replacesTell(delivery);
+    }
+
+    @Override
+    void onWaitingRequestLeft(RequestDelivery delivery, boolean isOvertaken) {
+        if (instance != null && isActive()) {
+            ErasureOrder.onHandedBack(instance, delivery, isOvertaken);
+        }
     }
 
     @Override

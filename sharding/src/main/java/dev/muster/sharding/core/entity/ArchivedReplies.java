@@ -49,7 +49,7 @@ record ArchivedReplies(EntityInstance instance, ReplyArchive archive) {
         mailbox.lifecycle().onWriteStarted();
         archive.prepare(
                 key,
-                () -> mailbox.lifecycle().onArchiveReady(),
+                () -> mailbox.lifecycle().onWaitEnded(),
                 cause -> mailbox.tell(new EntityStorage.Report(instance.storage(), StoreResult.FAILED, cause)));
     }
 

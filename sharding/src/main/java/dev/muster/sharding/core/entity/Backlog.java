@@ -263,8 +263,8 @@ final class Backlog {
     }
 
     /**
-     * Records a write of an input that has bypassed the backlog. A waiting erasure is tried again at once, because the
-     * next owner of the shard would not know of the write.
+     * Records a write of an input that has bypassed the backlog. A waiting erasure is tried again at once, so that its
+     * caller gets the refusal without delay.
      *
      * @param isMessage whether the input is an outbox message, as opposed to the entity's own work
      */
@@ -412,9 +412,15 @@ final class Backlog {
      * is offered as the attempt that has failed.
      */
     void removeIf(Predicate<RequestDelivery> tryTake) {
+        removeIf(tryTake, (delivery, isOvertaken) -> {});
+    }
+
+    /** Also passes each removed request to {@code onRemoved}, with whether it must not erase the entity anymore. */
+    void removeIf(Predicate<RequestDelivery> tryTake, BiConsumer<RequestDelivery, Boolean> onRemoved) {
         for (Entry entry : List.copyOf(queue)) {
             if (entry != running && tryTake.test(entry.delivery)) {
                 remove(entry);
+                onRemoved.accept(entry.delivery, entry.overtakingWritesAtArrival != overtakingWrites);
             }
         }
     }

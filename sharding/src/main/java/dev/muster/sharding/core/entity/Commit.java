@@ -4,7 +4,6 @@ import dev.muster.sharding.core.behavior.AcceptedWrite;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
@@ -211,7 +210,7 @@ final class Commit {
         if (!(turn.effect() instanceof BehaviorOutput.StoreDeliveryState)) {
             instance.behavior().onStateReplaced();
             Backlog backlog = mailbox.backlogIfPresent();
-            if (backlog != null && !backlog.isRunning(turn.input()) && addsErasableData(turn)) {
+            if (backlog != null && !backlog.isRunning(turn.input()) && turn.addsErasableData()) {
                 backlog.onBypassingWrite(turn instanceof RequestTurn);
             }
         }
@@ -227,14 +226,6 @@ final class Commit {
                     wakeupMillis,
                     tracker.pendingWriteWakeupMillis(mailbox.platform().currentTimeMillis()));
         }
-    }
-
-    /** An erasure waits for outgoing messages, so a write that only sends loses nothing to it. */
-    private boolean addsErasableData(Turn turn) {
-        return !(turn.effect() instanceof BehaviorOutput.Persist persist
-                        && persist.events().isEmpty())
-                || instance.behavior().pendingDeliveryEntries().stream()
-                        .anyMatch(DeliveryEntry.Reminder.class::isInstance);
     }
 
     private void applyDeliveryChanges() {
@@ -303,6 +294,11 @@ final class Commit {
                 && versionBefore != EntityStorage.UNKNOWN_VERSION
                 && hasWriteFence()
                 && !instance.behavior().resumesOwnWork();
+    }
+
+    boolean waitsForLease() {
+        return (tail != null && tail.waitsForLease())
+                || members.stream().anyMatch(member -> member.turn().waitsForLease());
     }
 
     private boolean needsInstance() {

@@ -147,14 +147,18 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
                 pipeEpoch(), (stored == null ? 0 : stored.otherPipeEpoch()) + storage.erasedAtNr());
     }
 
-    /** Ends the pipe epoch with the next write. A journal plugin may lack the atomic write that this needs. */
+    /** Ends the pipe epoch with the next write. */
     public void endPipeEpoch() {
-        TypeProtocol protocol = typeContext().protocol();
-        if (!behavior.resumesOwnWork()
-                && (protocol.isDurable()
-                        || (protocol.isEventSourced() && storage.store().hasFences()))) {
+        if (!behavior.resumesOwnWork() && canStoreDeliveryEntries()) {
             getOrCreateTracker().endPipeEpoch();
         }
+    }
+
+    /** A journal plugin may lack the atomic write that they need. */
+    boolean canStoreDeliveryEntries() {
+        TypeProtocol protocol = typeContext().protocol();
+        return protocol.isDurable()
+                || (protocol.isEventSourced() && storage.store().hasFences());
     }
 
     /** Returns the entity's entry in the wake-up schedule. Must not be called during the recovery. */

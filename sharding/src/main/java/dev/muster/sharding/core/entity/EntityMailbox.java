@@ -9,6 +9,7 @@ import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.sharding.core.lifecycle.Phase;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.DeletionHold;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityMdc;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -100,6 +101,12 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return tells != null && tells.holdsFor(obstacle);
     }
 
+    /** Returns whether tells wait for a rollout or for a consumer, so that later requests must not write. */
+    final boolean holdsTellsForRollout() {
+        WaitingTells tells = waitingTellsIfPresent();
+        return tells != null && tells.holdsFor(RequestObstacle.ROLLOUT) && tells.holdsTells();
+    }
+
     final boolean holdsErasingTell() {
         WaitingTells tells = waitingTellsIfPresent();
         return tells != null && tells.isAwaitingErasure();
@@ -132,11 +139,24 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     }
 
     /**
-     * Holds a tell that cannot be handled until a rollout is over, or returns any other request to its sender.
+     * Holds a tell or a plain ask that cannot be handled until a rollout is over, or returns any other request to its
+     * sender.
      *
      * @param isRepeatable whether the attempt has had no effect
      */
     final void postponeForRollout(RequestDelivery delivery, RuntimeException reason, boolean isRepeatable) {
+        Backlog backlog = backlogIfPresent();
+        if (backlog != null && backlog.isPassing(delivery)) { // It keeps its place behind the blocked tell.
+            backlog.block(String.valueOf(reason.getMessage()), false, () -> true);
+            return;
+        }
+        if (WaitingTells.isPlainAsk(delivery)
+                && (reason instanceof ReleaseMismatchException || holdsErasingTell())
+                && !shard.isStopped()
+                && !holdsTellsFor(RequestObstacle.NO_LEASE)
+                && getOrCreateWaitingTells().tryHoldAsk(delivery, reason)) {
+            return;
+        }
         if (!letsWait(RequestObstacle.ROLLOUT, delivery)
                 || !getOrCreateWaitingTells().tryHoldForRollout(delivery, reason, isRepeatable)) {
             entities().rejector().rejectForRelease(delivery, reason);
@@ -152,7 +172,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     /** Holds a tell that would otherwise overtake the held tells. Without a lease, it also refuses such an ask. */
     final boolean tryFollowHeldTells(RequestDelivery delivery) {
         WaitingTells tells = waitingTellsIfPresent();
-        if (tells == null || tells.heldCount() == 0 || !delivery.isFromCaller()) {
+        if (tells == null || !tells.holdsTells() || !delivery.isFromCaller()) {
             return false;
         }
         if (tells.holdsFor(RequestObstacle.ROLLOUT)
@@ -160,7 +180,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
             return false;
         }
         if (delivery.isTell()) {
-            tells.follow(delivery);
+            tells.followEarly(delivery);
         } else {
             holdOrRefuse(delivery);
         }
@@ -198,20 +218,18 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
                 ? delivery -> tryDropInDoubt(delivery, "its shard is stopping") || ofShard.test(delivery)
                 : ofShard;
         WaitingTells tells = waitingTellsIfPresent();
-        if (tells != null && tells.holdsFor(RequestObstacle.NO_LEASE)) {
+        if (tells != null) {
             tells.handBack(tryHandBack);
-        } else if (tells != null) {
-            tells.handBackErasure(tryHandBack);
         }
         InputQueue queue = queueIfPresent();
         if (queue != null) {
-            queue.handBack(tryHandBack);
-        }
-        if (tells != null) { // An ask may pass the tells that wait for a rollout, but they may not pass an ask.
-            tells.handBack(tryHandBack);
+            queue.handBack(tryHandBack, this::onWaitingRequestLeft);
         }
         return tryHandBack;
     }
+
+    /** Is called for a request that has waited here, and goes to the next owner. See {@link ErasureOrder}. */
+    abstract void onWaitingRequestLeft(RequestDelivery delivery, boolean isOvertaken);
 
     /** Frees the room of withdrawn tells before their turn, because a burst of restarts would fill the queue. */
     final void dropWithdrawnTells() {

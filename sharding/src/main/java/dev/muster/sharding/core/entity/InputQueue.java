@@ -5,6 +5,7 @@ import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestObstacle;
 import dev.muster.sharding.foundation.request.WaitingTellCharge;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -114,11 +115,18 @@ final class InputQueue {
         }
     }
 
-    /** Removes the requests that {@code tryHandBack} takes, oldest first. Skips them if they were offered. */
-    void handBack(Predicate<RequestDelivery> tryHandBack) {
+    /**
+     * Removes the requests that {@code tryHandBack} takes, oldest first. Skips them if they were offered.
+     *
+     * @param onLeftBacklog receives each one that was blocked, and whether a later request has written
+     */
+    void handBack(Predicate<RequestDelivery> tryHandBack, BiConsumer<RequestDelivery, Boolean> onLeftBacklog) {
         if (!tryHandBack.equals(offeredTo)) {
             offeredTo = tryHandBack;
-            removeIf(tryHandBack);
+            if (backlog != null) {
+                backlog.removeIf(tryHandBack, onLeftBacklog);
+            }
+            stash.removeIf(tryHandBack);
         }
     }
 

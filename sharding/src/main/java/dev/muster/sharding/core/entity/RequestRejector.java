@@ -50,15 +50,20 @@ public final class RequestRejector {
         if (delivery.isTell()) {
             dropTell(delivery.label() + " cannot do this, and no rollout is in progress: " + reason.getMessage());
         } else {
-            String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
-            if (isLogDue(nextRefusalLogNanos)) { // An outside caller gets no details.
-                LOG.info(
-                        "A request is refused until the rollout has ended and muster.keep-rollback is off (logged at"
-                                + " most once a minute for each type): [{}]",
-                        text);
-            }
-            delivery.replyTo().requestRetry(delivery, text + "; probably a new release is being rolled out");
+            delivery.replyTo().requestRetry(delivery, reportWaitForRelease(delivery, reason));
         }
+    }
+
+    /** Logs that a request other than a tell has to wait for a release, and returns the reason for its caller. */
+    String reportWaitForRelease(RequestDelivery delivery, RuntimeException reason) {
+        String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
+        if (isLogDue(nextRefusalLogNanos)) { // An outside caller gets no details.
+            LOG.info(
+                    "A request is refused until the rollout has ended and muster.keep-rollback is off (logged at"
+                            + " most once a minute for each type): [{}]",
+                    text);
+        }
+        return text + "; probably a new release is being rolled out";
     }
 
     void logPostponedTell(RequestDelivery tell, RuntimeException reason) {

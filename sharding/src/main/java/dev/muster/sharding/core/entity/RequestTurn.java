@@ -14,6 +14,7 @@ import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.FailureCodec;
@@ -27,6 +28,7 @@ import dev.muster.sharding.foundation.request.RequestObstacle;
 import dev.muster.sharding.foundation.request.SenderHash;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** The turn of an ask, a tell or a message from another entity's outbox. */
@@ -69,6 +71,35 @@ public final class RequestTurn extends Turn {
     @Override
     public boolean isFromCaller() {
         return delivery.isFromCaller();
+    }
+
+    @Override
+    boolean servesSender() {
+        return !isFromCaller() || !(isOwnWork() || replyTo() instanceof ActivationTell);
+    }
+
+    @Override
+    protected OptionalLong waitId() {
+        return OptionalLong.of(ErasureOrder.idOf(delivery, instance()));
+    }
+
+    @Override
+    long waitExpiryMillis() {
+        return ErasureOrder.expiryOf(delivery, instance());
+    }
+
+    @Override
+    protected boolean keepsWaiting() {
+        return needsConfirmation;
+    }
+
+    /** Fails an ask or drops a tell whose erasure has been overtaken. */
+    void refuseErasure(String reason) {
+        if (mustNotRunAgain()) {
+            replyTo().fail(ReplyStatus.ENTITY_FAILED, reason + "; its handler has started outside work");
+        } else {
+            instance().mailbox().entities().rejector().rejectExpired(delivery, FailureCodec.overtakenText(reason));
+        }
     }
 
     @Override
@@ -279,6 +310,11 @@ public final class RequestTurn extends Turn {
     boolean canAwaitLease() {
         BehaviorOutput output = effect();
         return output != null && output.isWrite() && canAwaitStore();
+    }
+
+    @Override
+    boolean waitsForLease() {
+        return delivery.isTell() ? !canAwaitLease() : needsKeptWrite();
     }
 
     /** Returns whether this is a plain ask that has to fail, because a second run would repeat outside work. */

@@ -5,6 +5,8 @@ import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.SentAsks;
 import dev.muster.sharding.core.behavior.SideEffectCollector.InputSource;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
+import dev.muster.sharding.core.delivery.DeliveryEntry;
+import dev.muster.sharding.core.delivery.WaitingRequests;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
@@ -16,6 +18,7 @@ import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +72,35 @@ public class Turn {
     /** Returns whether the input is an ask or a tell. */
     public boolean isFromCaller() {
         return false;
+    }
+
+    /** Returns whether the input comes from another entity or a caller, as opposed to the entity's own work. */
+    boolean servesSender() {
+        return false;
+    }
+
+    /** Returns what identifies the input among the {@link WaitingRequests}, if anything does. */
+    protected OptionalLong waitId() {
+        return OptionalLong.empty();
+    }
+
+    /** Returns the time after which an input that waits no longer comes again. */
+    long waitExpiryMillis() {
+        return WaitingRequests.NEVER;
+    }
+
+    /** Returns whether the write is a step of the input's wait, so that its handler will run again. */
+    protected boolean keepsWaiting() {
+        return false;
+    }
+
+    /** An erasure waits for outgoing messages, so a pending write that only sends loses nothing to it. */
+    final boolean addsErasableData() {
+        return !(effect() instanceof BehaviorOutput.StoreDeliveryState)
+                && (!(effect() instanceof BehaviorOutput.Persist persist
+                                && persist.events().isEmpty())
+                        || instance.behavior().pendingDeliveryEntries().stream()
+                                .anyMatch(DeliveryEntry.Reminder.class::isInstance));
     }
 
     /** Returns whether the input is an ask that is tried ahead of a blocked tell, so that it must not write. */
@@ -280,6 +312,11 @@ public class Turn {
 
     /** Follows {@link #onFailed} if the store was the cause. */
     protected void onWriteFailed(String description, Throwable cause) {}
+
+    /** Returns whether the handler's outputs wait for an expired lease to return, because it cannot simply run again. */
+    boolean waitsForLease() {
+        return needsKeptWrite();
+    }
 
     /** Is called when the turn ends without any effect, because the node has lost its lease. */
     protected void onLeaseLost() {}

@@ -7,6 +7,7 @@ import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import java.util.List;
 import java.util.Objects;
@@ -21,7 +22,8 @@ import org.slf4j.Logger;
  *
  * <p>If the node's lease expires while a handler runs, the handler's outputs are discarded and the entity restarts,
  * because it may already be active on another node. Only a write that the journal has committed is still acknowledged,
- * because the journal fence proves that no other owner wrote before it.
+ * because the journal fence proves that no other owner wrote before it. A turn that can neither run again nor be refused
+ * to a caller keeps its outputs until the lease returns, which proves the same.
  *
  * <p>Not thread safe: the instance owns it.
  */
@@ -42,6 +44,12 @@ final class TurnRunner {
 
     private boolean hasIgnoredFailure;
 
+    /** Null unless a turn outside a commit is waiting for the node lease. */
+    private @Nullable Turn awaitingLease;
+
+    /** The message that continues a turn or a group once the node has its lease again. */
+    record LeaseWait(EntityInstance instance, Runnable next) {}
+
     TurnRunner(EntityInstance instance) {
         this.instance = instance;
         this.mailbox = instance.mailbox();
@@ -49,13 +57,30 @@ final class TurnRunner {
 
     /** Continues a turn whose handler has returned. */
     void run(Turn turn) {
-        requireLease(turn);
+        boolean awaitsLease = mustAwaitLease(turn);
         if (held != null && held.tryHold(turn)) {
             return;
         }
-        if (!(commit != null && turn.tryJoin(commit))) {
-            perform(turn);
+        if (commit != null && turn.tryJoin(commit)) {
+            return;
         }
+        if (!awaitsLease) {
+            perform(turn);
+        } else if (mailbox.isActive()) {
+            awaitLease(turn, () -> perform(turn));
+        } else {
+            throw onLeaseLost(turn);
+        }
+    }
+
+    /** The entity counts as writing meanwhile, so that the outputs stay valid. */
+    private void awaitLease(@Nullable Turn turn, Runnable next) {
+        awaitingLease = turn;
+        mailbox.lifecycle().onWriteStarted();
+        mailbox.tellAfter(FeatureInput.NO_LEASE_DELAY, new LeaseWait(instance, () -> {
+            awaitingLease = null;
+            next.run();
+        }));
     }
 
     /** Performs the outputs of {@code onActivate} or {@code onPassivate}, and returns what it has thrown, or null. */
@@ -68,17 +93,30 @@ final class TurnRunner {
         return failure == null ? null : failure.getCause();
     }
 
-    private void requireLease(Turn turn) {
-        if (!mailbox.hasLease()) {
-            if (turn instanceof RequestTurn request && request.canAwaitLease()) {
-                end(turn, Result.REFUSED, null);
-                turn.putBack();
-            } else {
-                refuseWithoutLease(turn, "the handler's result was discarded");
-            }
-            throw new EntityFailure(
-                    mailbox, new IllegalStateException("its node lost its lease while a handler was running"), false);
+    /**
+     * Returns false if the node has its lease.
+     *
+     * @throws EntityFailure if it has none, and the turn does not wait for it
+     */
+    private boolean mustAwaitLease(Turn turn) {
+        if (mailbox.hasLease()) {
+            return false;
         }
+        if (!turn.waitsForLease() || mailbox.shard().isStopped()) {
+            throw onLeaseLost(turn);
+        }
+        return true;
+    }
+
+    private EntityFailure onLeaseLost(Turn turn) {
+        if (turn instanceof RequestTurn request && request.canAwaitLease()) {
+            end(turn, Result.REFUSED, null);
+            turn.putBack();
+        } else {
+            refuseWithoutLease(turn, "the handler's result was discarded");
+        }
+        return new EntityFailure(
+                mailbox, new IllegalStateException("its node lost its lease while a handler was running"), false);
     }
 
     private void refuseWithoutLease(Turn turn, String outcome) {
@@ -97,6 +135,8 @@ final class TurnRunner {
                 || obstacle instanceof ErasureHeldException
                 || obstacle instanceof WriteBlockedException) {
             postpone(turn, (RuntimeException) obstacle);
+        } else if (obstacle instanceof ErasureOvertakenException) {
+            refuseErasure(turn, String.valueOf(obstacle.getMessage()));
         } else {
             fail(
                     turn,
@@ -191,6 +231,7 @@ final class TurnRunner {
     private void postpone(Turn turn, RuntimeException reason) {
         turn.keepSentAsks();
         discardEffects(turn);
+        ErasureOrder.onPostponed(turn, reason);
         List<BehaviorOutput> instead =
                 reason instanceof WriteBlockedException blocked ? turn.avoidWaiting(blocked) : null;
         if (instead != null) {
@@ -204,6 +245,19 @@ final class TurnRunner {
                 && blocked.waitsForStoredMessages()
                 && instance.trackerIfPresent() != null) {
             instance.submit(blocked.isErasure() ? StoredWork.AWAITED_BY_ERASURE : StoredWork.AWAITED);
+        }
+    }
+
+    /** Undoes an erasure for good. Stored work ends in a stored rejection, which its sender gets or the log shows. */
+    private void refuseErasure(Turn turn, String reason) {
+        discardEffects(turn);
+        if (turn instanceof RequestTurn request && request.isFromCaller()) {
+            end(turn, Result.REFUSED, null);
+            request.refuseErasure(reason);
+        } else {
+            turn.setOutputs(instance.behavior()
+                    .rejectIdempotent(new BehaviorOutput.Reject(FailureCodec.ERASURE_OVERTAKEN, reason)));
+            perform(turn);
         }
     }
 
@@ -260,7 +314,10 @@ final class TurnRunner {
         } else if (!group.hasMembers()) {
             continueAfter(group);
         } else if (!mailbox.hasLease()) {
-            throw onLeaseLostBeforeWrite();
+            if (!group.waitsForLease() || mailbox.shard().isStopped()) {
+                throw onLeaseLostBeforeWrite();
+            }
+            awaitLease(null, this::commitGroup);
         } else {
             try {
                 group.start();
@@ -305,13 +362,18 @@ final class TurnRunner {
     private void continueAfter(Commit ended) {
         commit = null;
         Turn tail = ended.tail();
-        if (tail != null) {
-            requireLease(tail);
-            if (tail.isEmptyWrite()) {
-                tail.setOutputs(tail.runInContext(instance.behavior()::onWriteCommitted));
-            }
-            perform(tail);
+        if (tail != null && mustAwaitLease(tail)) {
+            awaitLease(tail, () -> performTail(tail));
+        } else if (tail != null) {
+            performTail(tail);
         }
+    }
+
+    private void performTail(Turn tail) {
+        if (tail.isEmptyWrite()) {
+            tail.setOutputs(tail.runInContext(instance.behavior()::onWriteCommitted));
+        }
+        perform(tail);
     }
 
     /** See {@link Commit#tryKeep}. */
@@ -381,6 +443,9 @@ final class TurnRunner {
 
     /** Ends the turns that are still open, because the instance is stopping. */
     void close() {
+        if (awaitingLease != null) {
+            refuseWithoutLease(awaitingLease, "the handler's result was discarded");
+        }
         if (commit != null) {
             commit.abandon(false, Commit.Failure.FINAL).forEach(turn -> turn.endObservation(Result.FAILED, null));
         }

@@ -8,6 +8,7 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.request.ActivationTell;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +23,29 @@ final class WriteEncoder {
      *
      * @throws ReleaseMismatchException if some member could not read the stored data
      * @throws WriteBlockedException if pending outbox messages have to be delivered first
+     * @throws ErasureOvertakenException if an erasure would remove the write of a later request
      * @throws ErasureHeldException if an earlier tell, which is waiting, would erase the events
      */
     static EntityStorage.@Nullable EncodedWrite encode(Turn turn) {
+        EntityMailbox mailbox = turn.instance().mailbox();
+        WaitingTells waiting = mailbox.waitingTellsIfPresent();
+        if (waiting == null || !(turn instanceof RequestTurn request) || turn.replyTo() instanceof ActivationTell) {
+            return encodeEffect(turn);
+        }
+        boolean writes = turn.effect() instanceof BehaviorOutput.Persist
+                || turn.effect() instanceof BehaviorOutput.Save
+                || turn.effect() instanceof BehaviorOutput.Erase;
+        if (writes && mailbox.holdsTellsForRollout() && !mailbox.holdsErasingTell()) {
+            throw new ReleaseMismatchException("an earlier tell is waiting for the end of a rollout");
+        }
+        EntityStorage.EncodedWrite write = encodeEffect(turn);
+        if (turn.isFromCaller() && (writes || request.delivery().isTell() || request.hasStartedWork())) {
+            waiting.onOvertakenBy(request.delivery());
+        }
+        return write;
+    }
+
+    private static EntityStorage.@Nullable EncodedWrite encodeEffect(Turn turn) {
         EntityInstance instance = turn.instance();
         EntityTypeContext typeContext = instance.typeContext();
         EntityStorage storage = instance.storage();
@@ -68,6 +89,7 @@ final class WriteEncoder {
                 throw new WriteBlockedException("a later message has changed it", true, () -> true);
             }
         }
+        ErasureOrder.checkWithoutWrite(turn);
         DeliveryTracker tracker = instance.trackerIfPresent();
         if (effect instanceof BehaviorOutput.Erase
                 && tracker != null
@@ -94,6 +116,7 @@ final class WriteEncoder {
         EntityTypeContext typeContext = instance.typeContext();
         EntityBehavior behavior = instance.behavior();
         requireOwnTurn(turn);
+        ErasureOrder.requireNoHold(turn);
         String trace = turn.observation().beginWrite();
         if (!behavior.pendingDeliveryEntries().isEmpty()) {
             typeContext.requireJournalFence();
@@ -122,6 +145,7 @@ final class WriteEncoder {
         if (mustCheckReply) {
             ReleaseGate.checkReply(typeContext, changes, requestType);
         }
+        ErasureOrder.prepareWrite(turn, tracker);
         instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
         return tracker.pendingChanges();
     }

@@ -514,8 +514,8 @@ public final class Lifecycle {
         return List.of(Output.POSTPONE_ERASURE, Output.FINISH_INPUT);
     }
 
-    /** Ends a wait for the archive of replies, which counts as a write. The request that needs it is queued again. */
-    public void onArchiveReady() {
+    /** Ends a wait for the archive of replies or for the node lease, which counts as a write. */
+    public void onWaitEnded() {
         moveTo(Phase.ACTIVE);
     }
 

@@ -12,6 +12,7 @@ import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
 import dev.muster.sharding.core.delivery.Reminders;
+import dev.muster.sharding.core.delivery.WaitingRequests;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.EntityTypeContext;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -196,6 +198,11 @@ final class ReminderSchedule {
         @Override
         protected boolean isStoredWork() {
             return true;
+        }
+
+        @Override
+        protected OptionalLong waitId() {
+            return OptionalLong.of(WaitingRequests.idOf(due));
         }
 
         @Override

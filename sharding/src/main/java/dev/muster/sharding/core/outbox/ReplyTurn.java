@@ -10,6 +10,7 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.Outbox;
+import dev.muster.sharding.core.delivery.WaitingRequests;
 import dev.muster.sharding.core.entity.EntityFailure;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.Turn;
@@ -23,6 +24,7 @@ import dev.muster.sharding.foundation.request.InboxNotice;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +37,7 @@ final class ReplyTurn extends Turn {
     private final Outbox outbox;
     private final OutgoingMessage message;
     private final SendOutcome outcome;
+    private boolean isDeferred;
 
     /** Stands for a reply in metrics and spans. Its simple name is the documented value of the {@code request} tag. */
     interface Answer {}
@@ -163,6 +166,16 @@ final class ReplyTurn extends Turn {
     }
 
     @Override
+    protected OptionalLong waitId() {
+        return OptionalLong.of(WaitingRequests.idOf(DeferredOutboxReply.reminderNameOf(message)));
+    }
+
+    @Override
+    protected boolean keepsWaiting() {
+        return isDeferred;
+    }
+
+    @Override
     protected void onFailed(Throwable cause) {
         if (outbox.findInFlight(message.number()) != null) { // A reply function can fail after the commit.
             relay.onDeliveryFailed(outbox, message, outcome, cause);
@@ -179,6 +192,7 @@ final class ReplyTurn extends Turn {
                         rejected.outcome() == RequestOutcome.APPLIED)
                 : EncodedReply.success(
                         instance().typeContext().outboxSender().encodeReply(message, valueOf(outcome.reply())));
+        isDeferred = true;
         relay.tracker().beginDeferredReply(new DeferredOutboxReply(message, answer));
         return instance().behavior().storeDeliveryState();
     }

@@ -73,6 +73,9 @@ public final class FailureCodec {
     /** The code with which an outbox message is rejected when its receiver has handled it, and was erased before replying. */
     public static final String RECEIVER_ERASED = "receiver-erased";
 
+    /** The code with which an outbox message is rejected if its erasure would remove the write of a later request. */
+    public static final String ERASURE_OVERTAKEN = "erasure-overtaken";
+
     private static final String RETIRED_START = "the entity type ";
     private static final String RETIRED_END = " is retired";
 

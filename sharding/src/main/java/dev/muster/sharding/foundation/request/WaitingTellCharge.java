@@ -61,7 +61,7 @@ public final class WaitingTellCharge {
         };
         gauge.add(tellCount);
         count = tellCount;
-        long total = tellCount == 0 ? 0 : tellBytes + HOLDER_BYTES;
+        long total = tellBytes == 0 ? 0 : tellBytes + HOLDER_BYTES;
         budget.charge(MemoryUse.WAITING_TELLS, total - bytes);
         bytes = total;
     }
