@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.cluster.reference.EntityGateway;
@@ -75,11 +76,14 @@ class WaitingTellsTest {
         /** Is rejected unless it runs after the next number. */
         record AddIfOvertaken(int number) implements Request<Tape, Void> {}
 
+        record Require(int number) implements Request<Tape, Void> {}
+
         record Get() implements Request<Tape, List<Integer>> {}
 
         Tape() {
             super(List.of());
             on(Add.class, add -> persist(new Added(add.number())).thenDone());
+            on(Require.class, require -> state().contains(require.number()) ? done() : reject("missing"));
             on(Mark.class, mark -> persist(new Marked(mark.number())).thenDone());
             on(
                     Forward.class,
@@ -240,6 +244,19 @@ class WaitingTellsTest {
 
         assertThat(tape.await(new Tape.Get())).containsExactly(1, 2, 3, 4);
         assertThat(dropped()).isZero();
+    }
+
+    @Test
+    void a_command_that_writes_nothing_does_not_pass_a_tell_that_waits_for_a_rollout() {
+        start();
+        setRollout(true);
+        tape.tell(new Tape.Mark(1));
+
+        CompletionStage<?> check = tape.ask(new Tape.Require(1), LONG);
+        app.advance(Duration.ofSeconds(5));
+        setRollout(false);
+
+        assertThatCode(() -> app.await(check)).doesNotThrowAnyException();
     }
 
     @Test

@@ -397,11 +397,6 @@ public final class EntityBehavior {
         return backPressure == null ? null : backPressure.checkBeforeHandler();
     }
 
-    /** Is called for the outputs of a handler that has not written, if they will not be performed. */
-    public void discardOutputs(List<BehaviorOutput> outputs) {
-        pendingPipes -= PendingWrite.countPipes(outputs);
-    }
-
     /**
      * Returns whether a pipe is pending, whose result would be lost by passivation. Thread safe; the result may be
      * stale.

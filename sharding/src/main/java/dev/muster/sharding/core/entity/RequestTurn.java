@@ -13,6 +13,7 @@ import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.RecentOutcomes;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
@@ -176,7 +177,7 @@ public final class RequestTurn extends Turn {
 
     /** Runs the handler of the decoded request, and performs its outputs. */
     void handle(Object request) {
-        WriteBlockedException blocked = checkBeforeHandler();
+        RuntimeException blocked = checkBeforeHandler();
         if (blocked != null) {
             block(blocked);
             return;
@@ -195,10 +196,12 @@ public final class RequestTurn extends Turn {
         performOrWait(runInScope(() -> receive(request)));
     }
 
-    private @Nullable WriteBlockedException checkBeforeHandler() {
+    private @Nullable RuntimeException checkBeforeHandler() {
         EntityBehavior behavior = instance().behavior();
-        if (!isStateStored() && isPassing() && !isDeclaredQuery()) { // A change of its fields could not be undone.
-            return notItsTurn();
+        // A request without a reply is a command, and the fields of an entity that stores nothing cannot be restored.
+        if (isAheadOfTells()
+                && (!isStateStored() || instance().typeContext().protocol().hasVoidReply(requestType))) {
+            return waitForEarlierTells();
         }
         WriteBlockedException blocked =
                 delivery.isTell() && !delivery.isPipeResult() ? behavior.checkRoomForTell() : null;
@@ -211,12 +214,11 @@ public final class RequestTurn extends Turn {
     private void performOrWait(List<BehaviorOutput> outputs) {
         EntityBehavior behavior = instance().behavior();
         TellBackPressure backPressure = behavior.sideEffects().tellBackPressure();
-        WriteBlockedException blocked = null;
+        RuntimeException blocked = null;
         if (outputs.get(0) instanceof BehaviorOutput.Fail fail) {
             blocked = backPressure == null || hasActedOutside() ? null : backPressure.checkFailure(fail.cause());
-        } else if (isPassing() && !behavior.hasPendingWrite() && isAnswerToCommand(outputs)) {
-            behavior.discardOutputs(outputs);
-            blocked = notItsTurn();
+        } else if (isAheadOfTells() && !behavior.hasPendingWrite() && isAnswerToCommand(outputs)) {
+            blocked = waitForEarlierTells();
         }
         if (blocked == null) {
             perform(outputs);
@@ -227,14 +229,33 @@ public final class RequestTurn extends Turn {
 
     /**
      * Returns whether outputs without a write do more than return a value. They then decide about a command, which may
-     * depend on the tells that are waiting.
+     * depend on the tells that are waiting. Work that has begun is not discarded, because its result would be lost.
      */
     private boolean isAnswerToCommand(List<BehaviorOutput> outputs) {
         BehaviorOutput answer = outputs.get(outputs.size() - 1);
-        return !isDeclaredQuery()
+        return !hasActedOutside()
+                && outputs.stream().noneMatch(BehaviorOutput.Pipe.class::isInstance)
                 && (answer instanceof BehaviorOutput.Reject
-                        || (answer instanceof BehaviorOutput.Reply && outputs.size() > 1)
-                        || instance().typeContext().protocol().hasVoidReply(requestType));
+                        || (answer instanceof BehaviorOutput.Reply && outputs.size() > 1));
+    }
+
+    /** Returns whether this ask is tried ahead of waiting tells, and is not known to be a read. */
+    private boolean isAheadOfTells() {
+        return (isPassing() || passesRolloutTells()) && !isDeclaredQuery();
+    }
+
+    private RuntimeException waitForEarlierTells() {
+        return isPassing()
+                ? notItsTurn()
+                : new ReleaseMismatchException("an earlier tell is waiting for the end of a rollout");
+    }
+
+    private boolean passesRolloutTells() {
+        EntityMailbox mailbox = instance().mailbox();
+        return mailbox.holdsTellsForRollout()
+                && !mailbox.holdsErasingTell()
+                && WaitingTells.isPlainAsk(delivery)
+                && isStateStored();
     }
 
     private boolean isDeclaredQuery() {

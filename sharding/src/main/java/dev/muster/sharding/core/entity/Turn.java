@@ -255,7 +255,7 @@ public class Turn {
     }
 
     /** Postpones the input without running its handler. Like a blocked write, it ends any group. */
-    final void block(WriteBlockedException reason) {
+    final void block(RuntimeException reason) {
         setOutputs(List.of(new BehaviorOutput.Fail(reason)));
         encodingFailure = reason;
         instance.turns().run(this);
