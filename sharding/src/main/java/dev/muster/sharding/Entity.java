@@ -357,7 +357,8 @@ public abstract class Entity<E extends Entity<E>> {
      * through a move, a restart or an outage of the store, and the function then runs on the instance that has stopped.
      * If a move or a stop cannot wait any longer, the pipe fails with an {@link EntityException} whose outcome is
      * {@link RequestOutcome#UNKNOWN}. The result is lost if the node fails. If the work must complete, record it in the
-     * state and restart it in {@link #onActivate}; the earlier result is then dropped.
+     * state and restart it in {@link #onActivate}. If that reaches the same call of {@code pipe}, the earlier results of that
+     * call are dropped.
      *
      * @param stage the operation, such as an HTTP call or an ask to another entity
      * @param request converts the stage's value to a request; it runs on the entity's thread

@@ -3,10 +3,12 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -27,12 +29,16 @@ class AsksOfRepeatedHandlersTest {
             .schema();
 
     private final ClusterKit app = ClusterKit.of(
-            ClusterKit.application().entity(Shop.class, () -> new Shop(this)).entity(Till.class, Till::new), 1);
+            ClusterKit.application().entity(Shop.class, () -> new Shop(this)).entity(Till.class, () -> new Till(this)),
+            1);
     private final EntityRef<Shop> shop = app.entity(Shop.class, "s");
     private final EntityRef<Till> injectedTill = app.entity(Till.class, "t");
     private boolean usesInjectedReference;
     private boolean changesAsk;
+    private boolean isJammed;
     private int runs;
+    private int rings;
+    private int passivations;
 
     enum Input {
         TELL,
@@ -49,8 +55,11 @@ class AsksOfRepeatedHandlersTest {
 
         private int receipts;
 
-        Till() {
-            on(Ring.class, ring -> reply(++receipts));
+        Till(AsksOfRepeatedHandlersTest test) {
+            on(Ring.class, ring -> {
+                test.rings++;
+                return reply(++receipts);
+            });
             on(Get.class, get -> reply(receipts));
         }
 
@@ -92,6 +101,12 @@ class AsksOfRepeatedHandlersTest {
 
         record Start(Input input) implements Request<Shop, Void> {}
 
+        record SendJam() implements Request<Shop, Void> {}
+
+        record Jam() implements Request<Shop, Void> {}
+
+        record Look() implements Request<Shop, Void> {}
+
         record SendClose() implements Request<Shop, Void> {}
 
         private final AsksOfRepeatedHandlersTest test;
@@ -104,6 +119,18 @@ class AsksOfRepeatedHandlersTest {
                 ring();
                 return forget().thenDone();
             });
+            on(
+                    SendJam.class,
+                    send -> persist(new Opened())
+                            .thenSend(entity(Shop.class, "other"), new Jam())
+                            .thenDone());
+            on(Jam.class, jam -> {
+                if (test.isJammed) {
+                    throw new IllegalStateException("jammed");
+                }
+                return done();
+            });
+            on(Look.class, look -> done());
             on(Start.class, start -> start(start.input()));
             on(
                     SendClose.class,
@@ -127,6 +154,11 @@ class AsksOfRepeatedHandlersTest {
                 }
             }
             return done();
+        }
+
+        @Override
+        protected void onPassivate() {
+            test.passivations += id().equals("s") ? 1 : 0;
         }
 
         private int ring() {
@@ -235,6 +267,82 @@ class AsksOfRepeatedHandlersTest {
 
         assertThat(runs).isEqualTo(2);
         assertThat(app.state(Shop.class, "s")).isEqualTo(1 + 2);
+    }
+
+    @Test
+    void a_tell_that_has_sent_an_ask_is_dropped_if_a_move_cannot_wait_for_the_rollout() {
+        setRollout(true);
+        shop.tell(new Shop.Sell());
+        app.advance(Duration.ofSeconds(1));
+
+        move();
+        setRollout(false);
+        app.advance(LONG);
+
+        assertThat(rings).isOne();
+        EntityGateway gateway = app.cluster().testNode().gateway("Shop");
+        assertThat(gateway.counters().undeliveredRequests.sum()).isOne();
+    }
+
+    @Test
+    void a_move_waits_for_a_tell_that_has_sent_an_ask() {
+        setRollout(true);
+        shop.tell(new Shop.Sell());
+        app.advance(Duration.ofSeconds(1));
+
+        startMove();
+        app.advance(Duration.ofSeconds(5));
+        setRollout(false);
+        app.advance(LONG);
+
+        assertThat(rings).isOne();
+        assertThat(app.state(Shop.class, "s")).isEqualTo(1);
+    }
+
+    @Test
+    void a_blocked_tell_does_not_repeat_its_ask_after_a_move() {
+        isJammed = true;
+        shop.await(new Shop.SendJam());
+        shop.tell(new Shop.Close());
+        app.advance(Duration.ofSeconds(1));
+
+        move();
+        isJammed = false;
+        app.advance(LONG);
+
+        assertThat(rings).isOne();
+    }
+
+    @Test
+    void a_blocked_keyed_request_fails_with_an_unknown_outcome_instead_of_repeating_its_ask() {
+        isJammed = true;
+        shop.await(new Shop.SendJam());
+        CompletionStage<Void> reply = shop.once("k").ask(new Shop.Close(), LONG);
+        app.advance(Duration.ofMillis(100));
+
+        move();
+        isJammed = false;
+        app.advance(LONG);
+
+        assertThat(rings).isOne();
+        Throwable thrown = app.await(reply.handle((value, failure) -> failure));
+        assertThat(thrown)
+                .isInstanceOfSatisfying(
+                        EntityFailed.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(RequestOutcome.UNKNOWN));
+    }
+
+    private void move() {
+        startMove();
+        app.advance(Duration.ofSeconds(15));
+    }
+
+    private void startMove() {
+        for (int before = passivations; passivations == before; app.advance(Duration.ofMillis(10))) {
+            app.injectFaults(InjectedFault.HAND_OFF);
+            var unused = shop.ask(new Shop.Look(), LONG);
+        }
+        app.stopFaults();
     }
 
     private void setRollout(boolean isInProgress) {

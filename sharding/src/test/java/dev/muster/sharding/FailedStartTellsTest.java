@@ -89,6 +89,19 @@ class FailedStartTellsTest {
     }
 
     @Test
+    void a_failing_result_of_an_earlier_instance_keeps_the_tells_of_on_activate() {
+        cache.await(new Cache.Call());
+        toSendOnce.add("once");
+        toSendAlways.add("always");
+
+        cache.tell(new Cache.Note("crash"));
+        call.complete("crash");
+        app.advance(ofMinutes(5));
+
+        assertThat(seen).containsExactly("once", "always");
+    }
+
+    @Test
     void a_backoff_keeps_the_tells_of_on_activate_unless_the_next_start_sends_them_again() {
         toSendOnce.addAll(List.of("crash", "crash", "crash", "once"));
         toSendAlways.add("always");

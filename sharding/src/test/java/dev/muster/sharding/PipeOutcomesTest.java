@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,7 @@ class PipeOutcomesTest {
     private final ClusterKit app = ClusterKit.of(ClusterKit.application().entity(Job.class, () -> new Job(this)), 1);
     private final EntityRef<Job> job = app.entity(Job.class, "a");
     private boolean callsOnActivate;
+    private Consumer<Job> onActivate = started -> {};
     private int passivations;
 
     /** Its state lists the outcomes of its calls. */
@@ -37,6 +40,10 @@ class PipeOutcomesTest {
         record Get() implements Request<Job, String> {}
 
         record Touch() implements Request<Job, Void> {}
+
+        record LookUp() implements Request<Job, Void> {}
+
+        record CallThroughHelper() implements Request<Job, Void> {}
 
         record Crash() implements Request<Job, Void> {}
 
@@ -65,12 +72,34 @@ class PipeOutcomesTest {
                 callers.replyAll(ended.outcome());
                 return save(state() + ended.outcome()).thenDone();
             });
+            on(LookUp.class, lookUp -> {
+                lookUp();
+                return done();
+            });
+            on(CallThroughHelper.class, call -> {
+                callWith(Ended::new);
+                return done();
+            });
             on(Get.class, get -> reply(state()));
             on(Touch.class, touch -> save(state()).thenDone());
             on(Crash.class, crash -> {
                 throw new IllegalStateException("broken");
             });
             on(Erase.class, erase -> forget().thenDone());
+        }
+
+        private void lookUp() {
+            pipe(CompletableFuture.completedFuture(true), found -> new Touch());
+        }
+
+        private void callWith(Function<String, Request<Job, Void>> request) {
+            CompletableFuture<String> call = new CompletableFuture<>();
+            test.calls.add(call);
+            pipe(call, request);
+        }
+
+        private void tellSelf(Request<Job, Void> request) {
+            self().tell(request);
         }
 
         private void call() {
@@ -87,6 +116,7 @@ class PipeOutcomesTest {
 
         @Override
         protected void onActivate() {
+            test.onActivate.accept(this);
             if (test.callsOnActivate) {
                 call();
             }
@@ -189,6 +219,74 @@ class PipeOutcomesTest {
         app.cluster().submitAfter(ofSeconds(8), () -> calls.get(1).complete("paid"));
 
         move();
+
+        assertThat(outcomes()).isEqualTo("paid");
+    }
+
+    @Test
+    void an_unrelated_pipe_of_the_next_owner_does_not_drop_a_result() {
+        job.await(new Job.Call());
+        onActivate = Job::lookUp;
+        move();
+        move();
+
+        calls.get(0).complete("paid");
+
+        assertThat(outcomes()).isEqualTo("paid");
+    }
+
+    @Test
+    void an_unrelated_pipe_of_on_activate_does_not_drop_a_result_after_an_outage() {
+        onActivate = Job::lookUp;
+        job.await(new Job.Call());
+        app.cluster().store().setDown(true);
+
+        calls.get(0).complete("paid");
+        app.advance(ofSeconds(20));
+        app.cluster().store().setDown(false);
+
+        assertThat(outcomes()).isEqualTo("paid");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_later_tell_does_not_drop_a_result_because_on_activate_has_sent_another(boolean moves) {
+        onActivate = started -> started.tellSelf(new Job.Touch());
+        job.await(new Job.Call());
+        if (moves) {
+            move();
+        } else {
+            job.tell(new Job.Crash());
+        }
+        job.tell(new Job.Call());
+        app.advance(ofSeconds(1));
+
+        calls.get(0).complete("first ");
+        app.advance(ofSeconds(1));
+        calls.get(1).complete("second");
+
+        assertThat(outcomes()).isEqualTo("first second");
+    }
+
+    @Test
+    void a_result_is_dropped_if_a_tell_of_on_activate_has_started_the_work_again() {
+        job.await(new Job.Call());
+        onActivate = started -> started.tellSelf(new Job.Call());
+        move();
+
+        calls.get(0).complete("first");
+        calls.get(1).complete("second");
+
+        assertThat(outcomes()).isEqualTo("second");
+    }
+
+    @Test
+    void a_helper_that_takes_the_function_does_not_make_two_pipes_the_same_work() {
+        job.await(new Job.CallThroughHelper());
+        onActivate = started -> started.callWith(found -> new Job.Touch());
+        move();
+
+        calls.get(0).complete("paid");
 
         assertThat(outcomes()).isEqualTo("paid");
     }

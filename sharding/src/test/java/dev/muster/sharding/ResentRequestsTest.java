@@ -112,7 +112,7 @@ class ResentRequestsTest {
                             .thenSend(entity(Till.class, "t"), send.parks() ? new Park() : new Block(send.ending()))
                             .thenDone());
             on(Pipe.class, request -> {
-                pipe(doubles.bank, paid -> new End(Ending.WRITE));
+                callBank();
                 return done();
             });
             on(Charge.class, charge -> {
@@ -164,6 +164,10 @@ class ResentRequestsTest {
             };
         }
 
+        private void callBank() {
+            pipe(doubles.bank, paid -> new End(Ending.WRITE));
+        }
+
         @Override
         protected void onActivate() {
             if (doubles.hasHeartbeat) {
@@ -176,7 +180,7 @@ class ResentRequestsTest {
                 timers().after("restart", Duration.ofMillis(1), new Pipe());
             }
             if (doubles.pipesOnActivation) {
-                pipe(doubles.bank, paid -> new End(Ending.WRITE));
+                callBank();
             }
         }
 

@@ -505,7 +505,7 @@ public final class ShardedRef<E extends Entity<E>>
         Object payload = gateway.typeContext().toLocalPayload(request);
         ReplyTo replyTo =
                 sender != null && sender.isActivating(gateway.protocol().entityClass(), id)
-                        ? sender.activationTellWithdrawal().newTell(payload)
+                        ? sender.activationTells().newTell(payload)
                         : gateway.tellReplyTo();
         RequestDelivery delivery = gateway.typeContext()
                 .toDelivery(id, payload, replyTo, null, trace)

@@ -64,7 +64,7 @@ public final class StreamItemCodec {
     /** The purposes in the order of their wire codes. */
     private static final List<Purpose> PURPOSES = List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION);
 
-    /** The code of the purpose that is followed by two pipe epochs. */
+    /** The code of the purpose that is followed by two pipe epochs, and a call site with its two marks. */
     private static final int PIPE_RESULT = 3;
 
     /** The code of the purpose that is followed by the hash of its sender. */
@@ -309,6 +309,8 @@ public final class StreamItemCodec {
     private static void writePurpose(Purpose purpose, FrameWriter out) {
         if (purpose instanceof RequestDelivery.PipeResult result) {
             out.writeVarint(PIPE_RESULT).writeZigzag(result.epoch()).writeZigzag(result.otherEpoch());
+            RequestDelivery.PipeSite site = result.site();
+            out.writeZigzag(site.id()).writeZigzag(site.earlierMark()).writeZigzag(site.ownMark());
         } else if (purpose instanceof RequestDelivery.CallFromEntity call) {
             out.writeVarint(CALL_FROM_ENTITY).writeVarint(call.senderHash());
         } else {
@@ -319,7 +321,10 @@ public final class StreamItemCodec {
     private static Purpose readPurpose(FrameReader in, int end) {
         long code = in.hasMoreInSection(end) ? in.readVarint() : 0;
         if (code == PIPE_RESULT) {
-            return new RequestDelivery.PipeResult(in.readZigzag(), in.readZigzag());
+            return new RequestDelivery.PipeResult(
+                    in.readZigzag(),
+                    in.readZigzag(),
+                    new RequestDelivery.PipeSite(in.readZigzag(), in.readZigzag(), in.readZigzag()));
         }
         if (code == CALL_FROM_ENTITY) {
             return new RequestDelivery.CallFromEntity((int) in.readVarintAtMost(Integer.MAX_VALUE));

@@ -131,11 +131,12 @@ public sealed interface BehaviorOutput {
      * {@link EntityBehavior#receivePiped}.
      *
      * @param onFailure converts a failure to a request; null if the entity starts the work again by itself
+     * @param site the {@linkplain PipeSites call} that has started the pipe; 0 if the entity starts the work again by itself
      */
-    record Pipe(Consumer<PipeSink> source, @Nullable Function<? super Throwable, ?> onFailure)
+    record Pipe(Consumer<PipeSink> source, @Nullable Function<? super Throwable, ?> onFailure, long site)
             implements BehaviorOutput {
         public Pipe(Consumer<PipeSink> source) {
-            this(source, null);
+            this(source, null, 0);
         }
     }
 

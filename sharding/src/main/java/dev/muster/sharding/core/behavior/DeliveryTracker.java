@@ -465,6 +465,11 @@ public final class DeliveryTracker {
         restore(new DeliveryRecord(0, List.of(), List.of(new EvictionWatermark(micros))));
     }
 
+    /** See {@link DeliveryState#restartPipes}. */
+    public void restartPipes(long site) {
+        getOrCreateState().restartPipes(site);
+    }
+
     /** See {@link DeliveryState#endPipeEpoch}. */
     public void endPipeEpoch() {
         getOrCreateState().endPipeEpoch();

@@ -69,7 +69,7 @@ public final class EntityBehavior {
     private String storedTypeName = "";
     private boolean isActivating;
     private boolean isServingSender;
-    private ActivationTell.@Nullable Withdrawal activationTellWithdrawal;
+    private ActivationTell.@Nullable Batch activationTells;
     private boolean isWaitingForbidden;
     private @Nullable Instant frozenNow;
     private int pendingPipes;
@@ -350,17 +350,17 @@ public final class EntityBehavior {
         return sideEffects.isInUserCode(Objects.requireNonNull(environment).currentThread()) && !isServingSender;
     }
 
-    /** See {@link ActivationTell.Withdrawal#replaces}. */
+    /** See {@link ActivationTell.Batch#replaces}. */
     public boolean replacesTell(RequestDelivery delivery) {
-        return activationTellWithdrawal != null && activationTellWithdrawal.replaces(delivery);
+        return activationTells != null && activationTells.replaces(delivery);
     }
 
-    /** Returns the flag that makes later instances ignore the tells of this one's {@code onActivate} to itself. */
-    public ActivationTell.Withdrawal activationTellWithdrawal() {
-        if (activationTellWithdrawal == null) {
-            activationTellWithdrawal = new ActivationTell.Withdrawal();
+    /** Returns the tells of this instance's {@code onActivate} to itself. */
+    public ActivationTell.Batch activationTells() {
+        if (activationTells == null) {
+            activationTells = new ActivationTell.Batch();
         }
-        return activationTellWithdrawal;
+        return activationTells;
     }
 
     /**

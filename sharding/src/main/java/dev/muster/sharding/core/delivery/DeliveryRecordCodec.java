@@ -44,6 +44,11 @@ public final class DeliveryRecordCodec {
     /** So is a {@link DeliveryEntry.PipeEpoch}. */
     private static final String PIPE_EPOCH_PREFIX = "muster-pipes ";
 
+    /** So is a {@link DeliveryEntry.PipeRestarted}. */
+    private static final String RESTART_PREFIX = "muster-restarted ";
+
+    private static final Pattern RESTART = Pattern.compile(RESTART_PREFIX + "([0-9]{1,18}) ([0-9]{1,18})");
+
     /** So is a {@link DeliveryEntry.WaitingRequest}, whose numbers are hexadecimal. */
     private static final String WAITING_FORMAT = "muster-waiting %x %x %x %b";
 
@@ -235,6 +240,8 @@ public final class DeliveryRecordCodec {
             out.writeVarint(REMINDER_REMOVED).writeString(removal.name());
         } else if (entry instanceof DeliveryEntry.MessageErases erasing) {
             writeEntry(new ReminderRemoved(ERASING_PREFIX + erasing.number()), out);
+        } else if (entry instanceof DeliveryEntry.PipeRestarted restart) {
+            writeEntry(new ReminderRemoved(RESTART_PREFIX + restart.site() + " " + restart.mark()), out);
         } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
             writeEntry(new ReminderRemoved(PIPE_EPOCH_PREFIX + epoch.number()), out);
         } else if (entry instanceof DeliveryEntry.WaitingRequest waiting) {
@@ -299,6 +306,10 @@ public final class DeliveryRecordCodec {
         }
         if (isMark(ERASING_PREFIX, name)) {
             return new DeliveryEntry.MessageErases(Long.parseLong(name.substring(ERASING_PREFIX.length())));
+        }
+        Matcher restart = name.startsWith(RESTART_PREFIX) ? RESTART.matcher(name) : null;
+        if (restart != null && restart.matches()) {
+            return new DeliveryEntry.PipeRestarted(Long.parseLong(restart.group(1)), Long.parseLong(restart.group(2)));
         }
         return isMark(PIPE_EPOCH_PREFIX, name)
                 ? new DeliveryEntry.PipeEpoch(Long.parseLong(name.substring(PIPE_EPOCH_PREFIX.length())))

@@ -14,6 +14,7 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.sharding.foundation.request.RequestDelivery.PipeSite;
 import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +48,7 @@ public final class DeliveryState {
     private @Nullable Reminders reminders;
     private @Nullable WaitingRequests waitingRequests;
     private RequestContext processContext = RequestContext.empty();
+    private @Nullable RestartedPipes restartedPipes;
     private long pipeEpoch;
     private long otherPipeEpoch;
     private boolean needsNewPipeEpoch;
@@ -122,6 +124,8 @@ public final class DeliveryState {
             getOrCreateWaitingRequests().apply(waiting);
         } else if (entry instanceof DeliveryEntry.ProcessContext) {
             processContext = entry.context();
+        } else if (entry instanceof DeliveryEntry.PipeRestarted restart) {
+            getOrCreateRestartedPipes().apply(restart);
         } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
             otherPipeEpoch = needsNewPipeEpoch ? pipeEpoch : epoch.number();
             pipeEpoch = epoch.number();
@@ -193,6 +197,28 @@ public final class DeliveryState {
         needsNewPipeEpoch = true;
     }
 
+    /** Makes the next write store that this instance has restarted the pipes of a call site. */
+    public void restartPipes(long site) {
+        getOrCreateRestartedPipes().restart(site);
+    }
+
+    /** Returns what a result of this instance has to carry for {@link #isSuperseded}. */
+    public PipeSite describePipeSite(long site) {
+        return restartedPipes == null ? new PipeSite(site, 0, 0) : restartedPipes.describe(site);
+    }
+
+    /** Returns whether an instance after that of a result has stored that it restarted the pipes of the same site. */
+    public boolean isSuperseded(PipeSite site) {
+        return restartedPipes != null && site.isSupersededBy(restartedPipes.storedMark(site.id()));
+    }
+
+    private RestartedPipes getOrCreateRestartedPipes() {
+        if (restartedPipes == null) {
+            restartedPipes = new RestartedPipes(1 + Math.floorMod(seed, PIPE_EPOCH_BOUND));
+        }
+        return restartedPipes;
+    }
+
     /** Returns the context in which a process was started. */
     public RequestContext processContext() {
         return processContext;
@@ -241,6 +267,9 @@ public final class DeliveryState {
         }
         if (waitingRequests != null) {
             entries.addAll(waitingRequests.unstoredEntries());
+        }
+        if (restartedPipes != null) {
+            entries.addAll(restartedPipes.unstoredEntries());
         }
         if (needsNewPipeEpoch) {
             otherPipeEpoch = 1 + Math.floorMod(seed, PIPE_EPOCH_BOUND);
@@ -324,6 +353,9 @@ public final class DeliveryState {
         }
         if (waitingRequests != null) {
             entries.addAll(waitingRequests.allEntries());
+        }
+        if (restartedPipes != null) {
+            entries.addAll(restartedPipes.storedEntries());
         }
         if (pipeEpoch != 0) {
             entries.add(new DeliveryEntry.PipeEpoch(pipeEpoch));

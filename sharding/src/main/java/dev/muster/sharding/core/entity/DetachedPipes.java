@@ -5,6 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The pipes of one entity type that have outlived the activation that started them, until their results have been sent
@@ -23,6 +24,9 @@ public final class DetachedPipes {
         void cancel();
 
         String entityId();
+
+        /** Identifies the call in the application's code that has started the pipe. */
+        long site();
     }
 
     public void add(Pipe pipe) {
@@ -46,12 +50,12 @@ public final class DetachedPipes {
     }
 
     /** Drops the pipes of an entity that is being erased, or that has started their work again. */
-    public void cancel(String entityId) {
-        List<Pipe> obsolete;
+    public void cancel(String entityId, Predicate<Pipe> isObsolete) {
+        List<Pipe> pipes;
         synchronized (this) {
-            obsolete = List.copyOf(byEntityId.getOrDefault(entityId, Set.of()));
+            pipes = List.copyOf(byEntityId.getOrDefault(entityId, Set.of()));
         }
-        obsolete.forEach(Pipe::cancel);
+        pipes.stream().filter(isObsolete).forEach(Pipe::cancel);
     }
 
     public synchronized boolean isEmpty() {

@@ -48,8 +48,6 @@ public interface EntityFeature {
         REPLY,
         /** A hand-off has to wait a little longer. */
         HAND_OFF_DELAY,
-        /** The instance may have started the work of earlier ones again, so the results of their pipes are dropped. */
-        ONLY_OWN_RESULTS,
         /** A restart would cut a parked request off from its work, so a write that fails has to wait for the store. */
         SAME_INSTANCE,
         /** The entity has to write its delivery state before its next input. */
@@ -72,7 +70,12 @@ public interface EntityFeature {
     }
 
     /** Is called after the outputs of {@code onActivate} have been performed. */
-    default void onActivated(List<BehaviorOutput> outputs) {}
+    default void onActivated(Turn turn) {}
+
+    /** Returns whether the current instance has restarted the pipes of a call site, so that earlier results are obsolete. */
+    default boolean hasRestartedPipes(long site) {
+        return false;
+    }
 
     /**
      * Is called last while a turn's write or erasure is encoded, if the entity has delivery state.

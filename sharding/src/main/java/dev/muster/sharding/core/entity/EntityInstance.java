@@ -132,25 +132,33 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     }
 
     /**
-     * Returns a number that changes when the results of earlier pipes become obsolete: with an erasure, and with the first
-     * write of an instance that has started their work again. Any thread may call this once the instance has stopped.
+     * Returns what lets a later instance decide whether a result of this one is {@linkplain #isObsolete obsolete}, whether or
+     * not the last write was stored. Any thread may call this once the instance has stopped.
      */
-    long pipeEpoch() {
+    public RequestDelivery.PipeResult describePipeResult(long site) {
         DeliveryState stored = tracker == null ? null : tracker.state();
-        return (stored == null ? 0 : stored.pipeEpoch()) + storage.erasedAtNr();
+        long erasedAtNr = storage.erasedAtNr();
+        return stored == null
+                ? new RequestDelivery.PipeResult(erasedAtNr, erasedAtNr, new RequestDelivery.PipeSite(site, 0, 0))
+                : new RequestDelivery.PipeResult(
+                        stored.pipeEpoch() + erasedAtNr,
+                        stored.otherPipeEpoch() + erasedAtNr,
+                        stored.describePipeSite(site));
     }
 
-    /** Returns the epochs in which the results of this instance's pipes are valid, whether or not its last write was stored. */
-    public RequestDelivery.PipeResult pipeEpochs() {
+    /** Returns whether the entity has been erased since an earlier instance started a pipe, or has restarted that pipe. */
+    boolean isObsolete(RequestDelivery.PipeResult result) {
         DeliveryState stored = tracker == null ? null : tracker.state();
-        return new RequestDelivery.PipeResult(
-                pipeEpoch(), (stored == null ? 0 : stored.otherPipeEpoch()) + storage.erasedAtNr());
+        return isErased()
+                || !result.isValidIn((stored == null ? 0 : stored.pipeEpoch()) + storage.erasedAtNr())
+                || (stored != null && stored.isSuperseded(result.site()))
+                || mailbox.hasRestartedPipes(result.site().id());
     }
 
-    /** Ends the pipe epoch with the next write. */
-    public void endPipeEpoch() {
+    /** Stores with the next write that this instance has restarted the pipes of a call site. */
+    public void storePipeRestart(long site) {
         if (!behavior.resumesOwnWork() && canStoreDeliveryEntries()) {
-            getOrCreateTracker().endPipeEpoch();
+            getOrCreateTracker().restartPipes(site);
         }
     }
 
@@ -308,17 +316,9 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         if (failure != null) {
             return failure;
         }
-        for (BehaviorOutput output : turn.outputs()) {
-            if (output instanceof BehaviorOutput.Send) {
-                featureFor(output); // Its handler may start the work of an earlier activation again.
-            } else if (output instanceof BehaviorOutput.Pipe) {
-                endPipeEpoch();
-            }
-        }
-        mailbox.forEachFeature(feature -> feature.onActivated(turn.outputs()));
-        InputQueue queue = mailbox.queueIfPresent();
-        if (queue != null && turn.outputs().stream().anyMatch(BehaviorOutput.Send.class::isInstance)) {
-            queue.removeIf(behavior::replacesTell);
+        mailbox.forEachFeature(feature -> feature.onActivated(turn));
+        if (turn.outputs().stream().anyMatch(BehaviorOutput.Send.class::isInstance)) {
+            mailbox.dropReplacedTells();
         }
         resumeUnstoredReplies();
         FailedMessages failedMessages = mailbox.failedMessagesIfPresent();

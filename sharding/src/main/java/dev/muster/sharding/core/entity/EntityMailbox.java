@@ -14,6 +14,7 @@ import dev.muster.sharding.foundation.observation.EntityMdc;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestObstacle;
 import dev.muster.sharding.foundation.threads.Platform;
@@ -214,9 +215,12 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         if (ofShard == null || isWriting() || shard.isStopped()) {
             return null;
         }
-        Predicate<RequestDelivery> tryHandBack = failedWrite != null && failedWrite.isInDoubt()
-                ? delivery -> tryDropInDoubt(delivery, "its shard is stopping") || ofShard.test(delivery)
+        Predicate<RequestDelivery> tryMove = shard.postponedAsks().hasAnyOf(id)
+                ? delivery -> mustStay(delivery) ? tryGiveUpAtDeadline(delivery) : ofShard.test(delivery)
                 : ofShard;
+        Predicate<RequestDelivery> tryHandBack = failedWrite != null && failedWrite.isInDoubt()
+                ? delivery -> tryDropInDoubt(delivery, "its shard is stopping") || tryMove.test(delivery)
+                : tryMove;
         WaitingTells tells = waitingTellsIfPresent();
         if (tells != null) {
             tells.handBack(tryHandBack);
@@ -228,22 +232,50 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return tryHandBack;
     }
 
+    /** The next owner would repeat the asks of an earlier run. That run proves that no older request is waiting. */
+    private boolean mustStay(RequestDelivery delivery) {
+        return delivery.isFromCaller() && shard.postponedAsks().contains(delivery);
+    }
+
+    private boolean tryGiveUpAtDeadline(RequestDelivery delivery) {
+        boolean isOver = !shard.servesOnlyRequests() && new ActivationConditions(this).isPastStopDeadline();
+        if (isOver) {
+            rejectExpired(delivery, label() + " has to move, and still cannot store the result of this request");
+        }
+        return isOver;
+    }
+
+    /** If the request has sent an ask, the failure is one that {@code once} does not retry. */
+    @Override
+    final void rejectExpired(RequestDelivery delivery, String text) {
+        if (!mustStay(delivery)) {
+            entities().rejector().rejectExpired(delivery, text);
+            return;
+        }
+        String failure = text + "; its handler has sent an ask, which may have taken effect";
+        if (delivery.isTell()) {
+            entities().rejector().dropTell(failure);
+        } else {
+            delivery.replyTo().fail(ReplyStatus.ENTITY_FAILED, failure);
+        }
+    }
+
     /** Is called for a request that has waited here, and goes to the next owner. See {@link ErasureOrder}. */
     abstract void onWaitingRequestLeft(RequestDelivery delivery, boolean isOvertaken);
 
-    /** Frees the room of withdrawn tells before their turn, because a burst of restarts would fill the queue. */
-    final void dropWithdrawnTells() {
-        removeArrivals(input -> input.offerTo(delivery -> {
-            boolean isWithdrawn = ActivationTell.isWithdrawn(delivery);
-            if (isWithdrawn) {
-                onRequestReceived(delivery);
-            }
-            return isWithdrawn;
-        }));
+    /** Frees the room of replaced tells before their turn, because a burst of restarts would fill the queue. */
+    final void dropReplacedTells() {
         InputQueue queue = queueIfPresent();
         if (queue != null) {
-            queue.removeIf(ActivationTell::isWithdrawn);
+            queue.removeIf(this::isReplaced);
         }
+        removeArrivals(input -> input.offerTo(delivery -> {
+            boolean isReplaced = isReplaced(delivery);
+            if (isReplaced) {
+                onRequestReceived(delivery);
+            }
+            return isReplaced;
+        }));
     }
 
     /** Returns whether the current instance has sent an arriving tell of an earlier {@code onActivate} again. */
@@ -416,6 +448,10 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
             }
         }
         return false;
+    }
+
+    final boolean hasRestartedPipes(long site) {
+        return Arrays.stream(features).anyMatch(feature -> feature.hasRestartedPipes(site));
     }
 
     /** Returns the feature of a class, or null if it has not been created. */

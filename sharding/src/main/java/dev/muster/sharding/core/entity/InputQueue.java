@@ -19,7 +19,7 @@ final class InputQueue {
     /** Leaves room for a few reads under any budget, which may overtake the blocked requests. */
     private static final int MIN_BACKLOG_BYTES = 4 << 10;
 
-    private final MailboxRunner mailbox;
+    private final MeteredMailbox mailbox;
     private final LocalEntities entities;
     private final Stash stash = new Stash();
 
@@ -35,7 +35,7 @@ final class InputQueue {
     /** The hand-back that has declined all requests that are here, if any. */
     private @Nullable Predicate<RequestDelivery> offeredTo;
 
-    InputQueue(MailboxRunner mailbox, LocalEntities entities) {
+    InputQueue(MeteredMailbox mailbox, LocalEntities entities) {
         this.mailbox = mailbox;
         this.entities = entities;
     }
@@ -175,8 +175,7 @@ final class InputQueue {
     /** Keeps a request that has to wait at the head of the backlog. */
     void block(RequestDelivery delivery, WriteBlockedException blocked) {
         if (backlog == null) {
-            backlog = new Backlog(
-                    entities.typeContext().settings().askTimeout(), entities.rejector()::rejectExpired, nowNanos());
+            backlog = new Backlog(entities.typeContext().settings().askTimeout(), mailbox::rejectExpired, nowNanos());
             backlog.add(delivery, nowNanos());
             scheduleTick(backlog);
         } else if (!backlog.isRunning(delivery)) { // It has bypassed the backlog in vain.

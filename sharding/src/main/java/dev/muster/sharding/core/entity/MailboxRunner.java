@@ -80,9 +80,9 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
         return taken;
     }
 
-    /** Removes matching messages that have arrived since the last drain. Only {@link #receive} may call this. */
+    /** Removes matching messages that follow those of the current run. Only {@link #receive} may call this. */
     final void removeArrivals(Predicate<EntityInput> tryRemove) {
-        remaining = MessageNode.concat(remaining, MessageNode.removeIf(drain(), tryRemove));
+        remaining = MessageNode.removeIf(MessageNode.concat(remaining, drain()), tryRemove);
     }
 
     private boolean tryCloseAndNotify() {

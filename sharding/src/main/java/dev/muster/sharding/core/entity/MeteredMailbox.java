@@ -309,6 +309,9 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     abstract WaitingTells newWaitingTells();
 
+    /** Fails a request that has waited in vain. */
+    abstract void rejectExpired(RequestDelivery delivery, String text);
+
     final @Nullable InputQueue queueIfPresent() {
         return queue;
     }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.SentAsks;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +26,15 @@ final class PostponedAsks {
 
     boolean isEmpty() {
         return entries.isEmpty();
+    }
+
+    boolean hasAnyOf(String entityId) {
+        return entries.keySet().stream().anyMatch(key -> key.entityId().equals(entityId));
+    }
+
+    /** Returns whether an earlier run of a request's handler has sent an ask. */
+    boolean contains(RequestDelivery request) {
+        return !entries.isEmpty() && entries.containsKey(new Key(request.entityId(), RequestTurn.rerunIdOf(request)));
     }
 
     void put(String entityId, Object rerunId, SentAsks asks, Duration retention) {

@@ -110,10 +110,7 @@ public final class RequestAdmission {
 
     /** The entity has accepted this work earlier, so neither its check nor its limit of pipes applies. */
     private void handlePipeResult(RequestDelivery delivery, EntityInstance instance) {
-        if (instance.isErased()
-                || !(delivery.purpose() instanceof RequestDelivery.PipeResult result
-                        && result.isValidIn(instance.pipeEpoch()))
-                || instance.mailbox().needs(EntityFeature.Need.ONLY_OWN_RESULTS)) {
+        if (instance.isObsolete(Objects.requireNonNull(delivery.pipeResult()))) {
             counters.undeliveredRequests.increment();
             return;
         }

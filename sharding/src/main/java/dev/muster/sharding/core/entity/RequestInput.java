@@ -61,8 +61,10 @@ final class RequestInput extends Mailbox.MessageNode {
     @Override
     public boolean tryEndOnArrival(EntityMailbox mailbox) {
         mailbox.onRequestReceived(delivery);
-        if (ActivationTell.isWithdrawn(delivery)
-                || (delivery.replyTo() instanceof ActivationTell && mailbox.isReplaced(delivery))
+        if (delivery.replyTo() instanceof ActivationTell tell) {
+            tell.batch().onArrival();
+        }
+        if ((delivery.replyTo() instanceof ActivationTell && mailbox.isReplaced(delivery))
                 || mailbox.shard().recentOutcomes().tryAnswer(delivery)) {
             return true;
         }

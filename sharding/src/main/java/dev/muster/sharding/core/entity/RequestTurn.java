@@ -99,7 +99,7 @@ public final class RequestTurn extends Turn {
         if (mustNotRunAgain()) {
             replyTo().fail(ReplyStatus.ENTITY_FAILED, reason + "; its handler has started outside work");
         } else {
-            instance().mailbox().entities().rejector().rejectExpired(delivery, FailureCodec.overtakenText(reason));
+            instance().mailbox().rejectExpired(delivery, FailureCodec.overtakenText(reason));
         }
     }
 
@@ -116,7 +116,11 @@ public final class RequestTurn extends Turn {
 
     @Override
     protected Object rerunId() {
-        KeyedRequestId id = keyedId();
+        return rerunIdOf(delivery);
+    }
+
+    static Object rerunIdOf(RequestDelivery delivery) {
+        KeyedRequestId id = KeyedRequestId.of(delivery);
         return id == null ? identityOf(delivery) : id;
     }
 

@@ -12,7 +12,6 @@ import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.observation.ObservedActivity;
-import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
@@ -296,14 +295,6 @@ public class Turn {
         return true;
     }
 
-    /** Is called when the turn has made its instance fail. See {@link ActivationTell#withdrawal}. */
-    final void onInstanceFailed() {
-        if (isEarlierResult()) {
-            instance().behavior().activationTellWithdrawal().withdraw();
-            instance().mailbox().dropWithdrawnTells();
-        }
-    }
-
     /** Is called when the turn's write or erasure has committed, before its outputs are performed. */
     protected void onCommitted(boolean isErasure) {}
 
@@ -405,7 +396,7 @@ public class Turn {
         observation = ActiveObservation.of(activity);
     }
 
-    final List<BehaviorOutput> outputs() {
+    public final List<BehaviorOutput> outputs() {
         return outputs;
     }
 

@@ -203,7 +203,6 @@ final class TurnRunner {
                 LOG.warn("{} failed", mailbox.label(), failure.getCause());
             }
             failure = new EntityFailure(mailbox, cause, turn.skipsBackoff(), turn.context());
-            turn.onInstanceFailed();
         } else {
             hasIgnoredFailure = true;
             turn.runInContext(() -> {
@@ -406,7 +405,7 @@ final class TurnRunner {
         commit = null;
         boolean skipsBackoff = abandoned != null && abandoned.skipsBackoff();
         if (abandoned != null) {
-            abandoned.abandon(mayBeStored, kind).forEach(fail.andThen(Turn::onInstanceFailed));
+            abandoned.abandon(mayBeStored, kind).forEach(fail);
         }
         return new EntityFailure(mailbox, cause, skipsBackoff);
     }

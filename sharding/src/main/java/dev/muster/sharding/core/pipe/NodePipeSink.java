@@ -39,6 +39,7 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
      * @param instanceNumber the {@linkplain PipesAndTimers number} of the instance
      * @param resendInterval the time within which the parked message that started it is resent; null if there is none
      * @param context that of the turn
+     * @param site see {@link BehaviorOutput.Pipe#site}
      */
     record Origin(
             EntityInstance instance,
@@ -46,7 +47,8 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
             int instanceNumber,
             @Nullable Duration resendInterval,
             RequestContext context,
-            Cause cause) {}
+            Cause cause,
+            long site) {}
 
     /** What has led to a pipe, which determines whether a later instance starts its work again. */
     enum Cause {
@@ -113,6 +115,11 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
         return mailbox().entityId();
     }
 
+    @Override
+    public long site() {
+        return origin.site();
+    }
+
     /** Returns what produces the request for a failure whose outcome is unknown. */
     Supplier<Object> unknownOutcome(String reason) {
         return () -> Objects.requireNonNull(onFailure)
@@ -166,7 +173,7 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
     }
 
     boolean isObsolete() {
-        return origin.owner().isObsolete(origin.instanceNumber(), origin.resendInterval() != null);
+        return origin.owner().isObsolete(origin);
     }
 
     String trace() {

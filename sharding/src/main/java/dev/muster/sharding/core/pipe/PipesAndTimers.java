@@ -20,8 +20,10 @@ import dev.muster.sharding.core.pipe.RunningTimers.TimerFired;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -29,9 +31,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the pipes and timers of an entity. Timers end with their instance. The result of a pipe outlives a failure of
- * its instance, unless the entity has been erased or the work has been started again, so this feature serves all
+ * its instance, unless the entity has been erased or the pipe has been restarted, so this feature serves all
  * instances of an activation and numbers them. Without a node lease, timers and results wait. So do the
  * timers of a node that is finishing its last requests, unless a caller may be waiting for one.
+ *
+ * <p>An instance <em>restarts</em> the pipes of a call site if it starts one there in {@code onActivate}, or in the handler
+ * of a tell or a one-time timer from that same {@code onActivate}. No other pipe makes an earlier one obsolete.
  *
  * <p>A move waits briefly for pipes, and then {@linkplain NodePipeSink detaches} them. It waits until the stop deadline
  * only for a pipe whose result {@linkplain #isPinned cannot follow the entity}, and then fails that pipe. Not thread safe.
@@ -42,8 +47,7 @@ public final class PipesAndTimers implements EntityFeature {
                     || output instanceof Schedule
                     || output instanceof Repeat
                     || output instanceof Cancel
-                    || output instanceof Erase
-                    || output instanceof BehaviorOutput.Send,
+                    || output instanceof Erase,
             instance -> new PipesAndTimers(instance.mailbox()));
 
     private final EntityMailbox mailbox;
@@ -65,6 +69,9 @@ public final class PipesAndTimers implements EntityFeature {
     /** The same for the pipes of parked outbox messages only. */
     private int firstValidParkedInstance;
 
+    /** The same for the pipes of each call site that has been restarted. Any thread may read it. */
+    private volatile Map<Long, Integer> firstValidInstanceBySite = Map.of();
+
     // The remaining fields belong to the current instance.
     private @Nullable RunningTimers timers;
     private @Nullable ParkedCalls calls;
@@ -80,16 +87,10 @@ public final class PipesAndTimers implements EntityFeature {
     /** The fewest pipes that were pending since the shard began to stop, or since a request last started one. */
     private int fewestPending = Integer.MAX_VALUE;
 
-    /** Whether {@code onActivate} has started a timer, whose handler may restart the pipes of an earlier instance. */
-    private boolean mayRestartByTimer;
-
-    /** The same for a message, which may be a tell to the entity itself. */
-    private boolean mayRestartByTell;
-
     private boolean hasActivationTimer;
 
-    /** Whether {@code onActivate} has led to a pipe, which may repeat the work of an earlier instance. */
-    private boolean hasRestartedWork;
+    /** The messages of the one-time timers that {@code onActivate} has started. */
+    private List<TimerFired> activationTimers = List.of();
 
     private PipesAndTimers(EntityMailbox mailbox) {
         this.mailbox = mailbox;
@@ -115,7 +116,7 @@ public final class PipesAndTimers implements EntityFeature {
             }
         } else if (output instanceof Erase) { // An erasure that fails counts too, because it may have committed.
             firstValidInstance = currentInstance + 1;
-            mailbox.entities().detachedPipes().cancel(mailbox.entityId());
+            mailbox.entities().detachedPipes().cancel(mailbox.entityId(), any -> true);
         }
     }
 
@@ -128,15 +129,8 @@ public final class PipesAndTimers implements EntityFeature {
 
     private void startPipe(Pipe pipe, Turn turn) {
         boolean isOneWay = turn.replyTo().isOneWay();
-        boolean isTell = isOneWay
-                && turn instanceof RequestTurn request
-                && turn.isFromCaller()
-                && !request.delivery().isPipeResult();
-        if ((mayRestartByTimer && turn.input() instanceof TimerFired) || (mayRestartByTell && isTell)) {
-            onWorkRestarted();
-            turn.instance().endPipeEpoch();
-            mayRestartByTimer = false;
-            mayRestartByTell = false;
+        if (isRequestOfActivation(turn)) {
+            restart(pipe.site(), turn.instance());
         }
         if (!turn.instance().behavior().resumesOwnWork()) {
             pipeOwner = turn.instance().behavior();
@@ -159,7 +153,8 @@ public final class PipesAndTimers implements EntityFeature {
         boolean isParked = (isDeferring && turn.keyedId() != null) || (calls != null && calls.isContinuedBy(turn));
         Cause cause = isParked ? parkedCauseOf(turn) : followsActivation(turn) ? Cause.ACTIVATION : Cause.OTHER;
         NodePipeSink sink = new NodePipeSink(
-                new NodePipeSink.Origin(turn.instance(), this, currentInstance, resendInterval, turn.context(), cause),
+                new NodePipeSink.Origin(
+                        turn.instance(), this, currentInstance, resendInterval, turn.context(), cause, pipe.site()),
                 pipe.onFailure(),
                 turn.observation().beginPipe());
         if (isParked) {
@@ -178,10 +173,30 @@ public final class PipesAndTimers implements EntityFeature {
         return isForMessage ? Cause.PARKED_MESSAGE : Cause.PARKED_REQUEST;
     }
 
-    private void onWorkRestarted() {
-        hasRestartedWork = true;
-        firstValidInstance = Math.max(firstValidInstance, currentInstance);
-        mailbox.entities().detachedPipes().cancel(mailbox.entityId());
+    @SuppressWarnings("ReferenceEquality") // A later timer may have an equal message.
+    private boolean isRequestOfActivation(Turn turn) {
+        if (turn.replyTo() instanceof ActivationTell tell) {
+            return tell.batch().equals(turn.instance().behavior().activationTells());
+        }
+        return turn.input() instanceof TimerFired fired
+                && activationTimers.stream().anyMatch(timer -> timer == fired);
+    }
+
+    private void restart(long site, EntityInstance instance) {
+        if (hasRestartedPipes(site)) {
+            return;
+        }
+        Map<Long, Integer> updated = new HashMap<>(firstValidInstanceBySite);
+        updated.put(site, currentInstance);
+        firstValidInstanceBySite = Map.copyOf(updated);
+        instance.storePipeRestart(site);
+        mailbox.entities().detachedPipes().cancel(mailbox.entityId(), pipe -> pipe.site() == site);
+    }
+
+    /** Thread safe; the result may be stale. */
+    @Override
+    public boolean hasRestartedPipes(long site) {
+        return firstValidInstanceBySite.getOrDefault(site, -1) == currentInstance;
     }
 
     private boolean followsActivation(Turn turn) {
@@ -273,7 +288,7 @@ public final class PipesAndTimers implements EntityFeature {
         Cause cause = pipe.origin().cause();
         return mailbox.shard().servesOnlyRequests()
                 || ((cause == Cause.PARKED_REQUEST || cause == Cause.PARKED_MESSAGE) && !pipe.isInstanceStopped())
-                || ((cause == Cause.PARKED_REQUEST || cause == Cause.OTHER) && hasRestartedWork)
+                || ((cause == Cause.PARKED_REQUEST || cause == Cause.OTHER) && hasRestartedPipes(pipe.site()))
                 || pipe.origin().instance().isErased();
     }
 
@@ -298,20 +313,15 @@ public final class PipesAndTimers implements EntityFeature {
                 && pendingPipes().stream().anyMatch(NodePipeSink::isAbandoned);
     }
 
-    /**
-     * Makes earlier pipes obsolete if {@code onActivate} has started a pipe. A timer or a message may have nothing to
-     * do with them, so their results remain valid until its handler starts one.
-     */
     @Override
-    public void onActivated(List<BehaviorOutput> outputs) {
-        for (BehaviorOutput output : outputs) {
-            if (output instanceof Pipe && !hasRestartedWork) {
-                onWorkRestarted();
+    public void onActivated(Turn turn) {
+        for (BehaviorOutput output : turn.outputs()) {
+            if (output instanceof Pipe pipe) {
+                restart(pipe.site(), turn.instance());
             }
-            mayRestartByTimer |= output instanceof Schedule || output instanceof Repeat;
-            mayRestartByTell |= output instanceof BehaviorOutput.Send;
+            hasActivationTimer |= output instanceof Schedule || output instanceof Repeat;
         }
-        hasActivationTimer = mayRestartByTimer;
+        activationTimers = timers == null ? List.of() : timers.oneTimeTimers();
     }
 
     void onTimerFired(EntityInstance instance, TimerFired timer) {
@@ -368,8 +378,11 @@ public final class PipesAndTimers implements EntityFeature {
         return currentInstance;
     }
 
-    boolean isObsolete(int instance, boolean isForParkedRequest) {
-        return instance < firstValidInstance || (isForParkedRequest && instance < firstValidParkedInstance);
+    boolean isObsolete(NodePipeSink.Origin origin) {
+        int instance = origin.instanceNumber();
+        return instance < firstValidInstance
+                || instance < firstValidInstanceBySite.getOrDefault(origin.site(), 0)
+                || (origin.resendInterval() != null && instance < firstValidParkedInstance);
     }
 
     /** Returns whether this instance has started a pipe for a request whose reply it has deferred. */
@@ -433,9 +446,6 @@ public final class PipesAndTimers implements EntityFeature {
         if (need == Need.SAME_INSTANCE) {
             return hasUnfinishedParkedCall();
         }
-        if (need == Need.ONLY_OWN_RESULTS) {
-            return hasRestartedWork;
-        }
         RunningTimers running = timers;
         return need == Need.RECENT_USE && running != null && !running.isEmpty();
     }
@@ -453,9 +463,7 @@ public final class PipesAndTimers implements EntityFeature {
         hasStartedParkedPipe = false;
         hasStartedMessagePipe = false;
         hasActivationTimer = false;
-        hasRestartedWork = false;
-        mayRestartByTimer = false;
-        mayRestartByTell = false;
+        activationTimers = List.of();
         return true;
     }
 }

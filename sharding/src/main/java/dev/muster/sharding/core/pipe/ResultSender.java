@@ -51,7 +51,7 @@ record ResultSender(NodePipeSink pipe) {
                         request,
                         pipe.origin().context(),
                         pipe.trace(),
-                        pipe.origin().instance().pipeEpochs());
+                        pipe.origin().instance().describePipeResult(pipe.site()));
     }
 
     void offer(RequestDelivery tell) {

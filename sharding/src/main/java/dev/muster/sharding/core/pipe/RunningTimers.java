@@ -6,6 +6,7 @@ import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.FeatureInput;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,13 @@ final class RunningTimers {
             mailbox.markUsed();
             scheduled.timer().cancel();
         }
+    }
+
+    List<TimerFired> oneTimeTimers() {
+        return timersByKey.values().stream()
+                .map(ScheduledTimer::timerFired)
+                .filter(timer -> timer.period() == null)
+                .toList();
     }
 
     void cancelAll() {

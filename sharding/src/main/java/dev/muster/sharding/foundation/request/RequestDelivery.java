@@ -64,7 +64,7 @@ public record RequestDelivery(
      * @param epoch the entity's pipe epoch when that instance stopped
      * @param otherEpoch what the store has instead, if that instance was wrong about the outcome of its last write
      */
-    public record PipeResult(long epoch, long otherEpoch) implements Purpose {
+    public record PipeResult(long epoch, long otherEpoch, PipeSite site) implements Purpose {
         public boolean isValidIn(long storedEpoch) {
             return storedEpoch == epoch || storedEpoch == otherEpoch;
         }
@@ -72,6 +72,19 @@ public record RequestDelivery(
 
     /** The purpose of an ordinary call that has crossed the network from an entity with this {@link SenderHash}. */
     public record CallFromEntity(int senderHash) implements Purpose {}
+
+    /**
+     * The call in the application's code that has started a pipe.
+     *
+     * @param earlierMark identifies the last instance that had restarted this call's pipes before the pipe's own, or is 0
+     * @param ownMark identifies the pipe's own instance if that has restarted them too, and is otherwise 0
+     */
+    public record PipeSite(long id, long earlierMark, long ownMark) {
+        /** Returns whether the mark that is stored for this site is that of a later instance. */
+        public boolean isSupersededBy(long storedMark) {
+            return storedMark != 0 && storedMark != earlierMark && storedMark != ownMark;
+        }
+    }
 
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
 
@@ -219,6 +232,10 @@ public record RequestDelivery(
 
     public boolean isPipeResult() {
         return purpose instanceof PipeResult;
+    }
+
+    public @Nullable PipeResult pipeResult() {
+        return purpose instanceof PipeResult result ? result : null;
     }
 
     public boolean isQuery() {

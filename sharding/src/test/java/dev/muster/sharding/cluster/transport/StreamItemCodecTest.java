@@ -39,7 +39,8 @@ class StreamItemCodecTest {
     @Test
     void the_mark_of_a_pipe_result_follows_the_fields_of_a_tell_and_survives_a_hand_back() {
         RequestDelivery tell = ASK.withReplyTo(ReplyTo.IGNORE);
-        RequestDelivery result = tell.withPurpose(new RequestDelivery.PipeResult(-7, 9));
+        RequestDelivery result =
+                tell.withPurpose(new RequestDelivery.PipeResult(-7, 9, new RequestDelivery.PipeSite(3, 4, 5)));
         List<StreamItem.HandedBack> returned = new ArrayList<>();
         StreamItemCodec.Handler handler = (StreamItemCodec.Handler) Proxy.newProxyInstance(
                 StreamItemCodec.class.getClassLoader(),
