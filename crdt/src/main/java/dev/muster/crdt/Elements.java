@@ -7,7 +7,8 @@ import java.util.function.Consumer;
 /**
  * The read and delete operations that all replicated sets share. Thread safe.
  *
- * @param <T> the type of the elements; two elements are equal if their encoded bytes are equal
+ * @param <T> the type of the elements; two elements are equal if their encoded bytes are equal, or if a class
+ *     that was passed to {@link Element#of} has its own equality. Then {@link #contains} and {@link #size} take linear time
  */
 public interface Elements<T> extends Replicated<Set<T>>, Deletable {
     /**

@@ -1,9 +1,13 @@
 package dev.muster.crdt;
 
+import dev.muster.membership.marker.Internal;
+
 /**
  * Thrown when this node could not obtain all writes that a {@link SessionToken} covers: the timeout expired, the writes
  * are lost, or too many sessions (about a thousand) are already waiting. No data was changed, and this node's copy can
  * still be read without the token.
+ *
+ * <p>Also thrown by a read if another release has written a value in a component that this node's release lacks.
  */
 public final class NotCaughtUp extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -21,6 +25,13 @@ public final class NotCaughtUp extends RuntimeException {
         super("This node has not caught up with the session token: received " + reached + " of " + needed
                 + " missing parts" + (isLost ? "; the rest is lost with the nodes that wrote it" : " in time"));
         this.isLost = isLost;
+    }
+
+    /** Creates the exception for a value that only another release can read. */
+    @Internal
+    public NotCaughtUp(String message) {
+        super(message);
+        this.isLost = false;
     }
 
     /**

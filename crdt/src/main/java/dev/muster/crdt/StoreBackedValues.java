@@ -11,6 +11,7 @@ import dev.muster.crdt.keyspace.ValueDeletion;
 import dev.muster.membership.Subscription;
 import java.util.Collections;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -162,13 +163,14 @@ interface StoreBackedValues extends Values {
         @Override
         public void remove(T value) {
             byte[] bytes = encodeElement(value);
-            if (DerivedElements.isDerived(element) && !currentSet().contains(bytes)) {
-                // Otherwise an element written by a release with different record components could be listed but never
-                // removed.
-                DerivedElements.findStoredEncodings(value, element, currentSet()::forEach)
-                        .forEach(this::removeEncoded);
-            }
+            findEqual(value).forEach(this::removeEncoded);
             removeEncoded(bytes);
+        }
+
+        private List<byte[]> findEqual(T value) {
+            return DerivedElements.hasSeveralEncodings(element)
+                    ? DerivedElements.findStoredEncodings(value, element, currentSet()::forEach)
+                    : List.of();
         }
 
         private void removeEncoded(byte[] bytes) {
@@ -177,12 +179,15 @@ interface StoreBackedValues extends Values {
 
         @Override
         public boolean contains(T value) {
-            return currentSet().contains(encodeElement(value));
+            return currentSet().contains(encodeElement(value))
+                    || !findEqual(value).isEmpty();
         }
 
         @Override
         public int size() {
-            return currentSet().size();
+            return DerivedElements.hasSeveralEncodings(element)
+                    ? values().size()
+                    : currentSet().size();
         }
 
         @Override

@@ -86,7 +86,8 @@ public final class EntityEvents<V> {
         return log.events(sharding.storedName(type), slices, offset)
                 .filter(stored -> stored.isGap() || sharding.isStoredEvent(stored.event()))
                 .map(stored -> {
-                    EntityEvent<V> decoded = stored.map(event -> (V) sharding.storedEvent(type, event));
+                    EntityEvent<V> decoded =
+                            stored.map(event -> (V) sharding.storedEvent(type, stored.entityId(), event));
                     return decoded.isGap() ? decoded : decoded.withContext(StoredEventNames.contextOf(stored.event()));
                 });
     }

@@ -322,18 +322,19 @@ public class ExistingClassesTest {
     }
 
     @Test
-    void a_new_property_survives_a_rollback_that_rewrites_the_state() {
+    void a_new_property_survives_a_rollback() {
         try (ApplicationKit app = ApplicationKit.of(Node.named("cards").entity(OldCard.class, OldCard::new), 1)) {
             app.entity(OldCard.class, "c").await(new OldCard.Rename("ann"));
             app.switchTo(Node.named("cards").entity(NewCard.class, NewCard::new));
             app.entity(NewCard.class, "c").await(new NewCard.SetEmail("ann@example.com"));
             app.switchTo(Node.named("cards").entity(OldCard.class, OldCard::new));
-            app.entity(OldCard.class, "c").await(new OldCard.Rename("anna"));
+            assertThatThrownBy(() -> app.entity(OldCard.class, "c").await(new OldCard.Rename("anna")))
+                    .hasMessageContaining("a value in the component email");
             app.switchTo(Node.named("cards").entity(NewCard.class, NewCard::new));
 
             assertThat(app.state(NewCard.class, "c"))
                     .extracting("name", "email")
-                    .containsExactly("anna", "ann@example.com");
+                    .containsExactly("ann", "ann@example.com");
         }
     }
 

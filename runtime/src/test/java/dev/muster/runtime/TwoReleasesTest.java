@@ -178,7 +178,7 @@ class TwoReleasesTest {
 
     @Test
     @SuppressWarnings("try") // a node is closed before the end of its try block
-    void state_fields_of_the_new_release_survive_an_update_by_the_old_release() {
+    void the_old_release_does_not_update_a_state_with_a_field_of_the_new_release() {
         try (Node first = Node.named("shop")
                 .data(data)
                 .entity(FirstProfile.class, FirstProfile::new, PATIENT)
@@ -202,10 +202,10 @@ class TwoReleasesTest {
                         .join();
             }
 
-            first.entity(FirstProfile.class, visited)
-                    .ask(new FirstProfile.Rename("Bea"))
-                    .toCompletableFuture()
-                    .join();
+            assertThat(first.entity(FirstProfile.class, visited).ask(new FirstProfile.Rename("Bea")))
+                    .failsWithin(Duration.ofMinutes(1))
+                    .withThrowableThat()
+                    .withMessageContaining("a value in the component visits");
 
             try (Node node = second.start()) {
                 first.close();
@@ -213,7 +213,7 @@ class TwoReleasesTest {
                                 .ask(new SecondProfile.Get())
                                 .toCompletableFuture()
                                 .join())
-                        .isEqualTo(new SecondProfile.Content("Bea", 1));
+                        .isEqualTo(new SecondProfile.Content("Ann", 1));
             }
         }
     }

@@ -78,16 +78,12 @@ public final class ProtocolTable {
      * <p>If the file does not exist, this method writes the current protocol to it. Delete the file after you have
      * rolled out a release, so that the next release is compared with that one.
      *
-     * <p>This method also logs a warning for each component of a durable state or a plan that only one of the releases
-     * has. The other carries its value through edits of the record, and cannot always tell an edit from a replacement.
-     *
      * @param file the protocol of the previous release
      * @throws AssertionError if the releases are incompatible; the message lists each problem and how to fix it
      * @throws UncheckedIOException if the file cannot be read or written
      */
     public void requireRollout(Path file) {
         List<String> baseline = readOrCreateBaseline(file);
-        types.findCarriedComponents(baseline).forEach(message -> LOG.warn("{}", message));
         assertNoProblems(
                 types.findRolloutProblems(baseline),
                 "this release cannot be rolled out over the release described in " + file);
@@ -95,7 +91,7 @@ public final class ProtocolTable {
 
     /**
      * Asserts that the release described in {@code file} can read everything that this release stores once the rollout
-     * is complete, and can change it without losing a new component, so that a rollback remains possible. While nodes
+     * is complete, so that a rollback remains possible. While nodes
      * of both releases are running, a rollback is always possible. The file is used as in {@link #requireRollout}.
      *
      * @param file the protocol of the previous release

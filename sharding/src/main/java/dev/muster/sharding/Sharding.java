@@ -186,8 +186,8 @@ public final class Sharding implements AutoCloseable {
      *     value in a component that this one lacks
      */
     @Internal
-    public Object storedEvent(Class<?> type, Object stored) {
-        return entities.storedEvent(type, stored);
+    public Object storedEvent(Class<?> type, String entityId, Object stored) {
+        return entities.storedEvent(type, entityId, stored);
     }
 
     /**

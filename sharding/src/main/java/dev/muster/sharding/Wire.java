@@ -40,14 +40,24 @@ public @interface Wire {
     int version() default 1;
 
     /**
-     * Returns the wire names of former components of this record whose stored values are to be ignored. A stored record
-     * that loses one component and gains another needs this declaration, because the change could also be a rename. So
-     * does a release that gives up the values which a withdrawn release has stored. The default is none. It has no
-     * effect on a component.
+     * Returns the wire names of former components of this record whose stored values are to be ignored. A release that
+     * removes a stored component does not start without this declaration. It also gives up the values that a withdrawn
+     * release has stored. The default is none. It has no effect on a component.
      *
      * <pre>{@code
      * @Wire(dropped = "note") record Deposited(long cents, Instant at) {}
      * }</pre>
      */
     String[] dropped() default {};
+
+    /**
+     * Returns the wire names of components of this record that an earlier release may ignore, and lose when it stores
+     * the state again. An entity with a value in any other component runs only on a release that has that component.
+     * The default is none. It has no effect on a component.
+     *
+     * <pre>{@code
+     * @Wire(expendable = "note") record Deposited(long cents, String note) {}
+     * }</pre>
+     */
+    String[] expendable() default {};
 }

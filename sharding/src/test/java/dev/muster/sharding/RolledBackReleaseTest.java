@@ -1,12 +1,12 @@
 package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -85,27 +85,28 @@ class RolledBackReleaseTest {
     }
 
     @Test
-    void a_value_that_one_request_of_a_group_deletes_does_not_return_with_the_next() {
+    void only_an_entity_with_a_newer_value_stops() {
         ClusterKit.explore(20, Old::node, app -> {
             app.switchTo(New.node());
             app.entity(New.Show.class, "s").await(new New.Show.Book("A1", "ann"));
             app.switchTo(Old.node());
             EntityRef<Old.Show> show = app.entity(Old.Show.class, "s");
 
-            List<CompletionStage<Void>> replies = List.of(
-                    show.ask(new Old.Show.Book("B1", "cat")),
-                    show.ask(new Old.Show.Book("A1", "")),
-                    show.ask(new Old.Show.Book("A1", "bob")));
-            replies.forEach(app::await);
+            for (int attempt = 0; attempt < 5; attempt++) {
+                assertThatThrownBy(() -> show.await(new Old.Show.Book("A1", "bob")))
+                        .isInstanceOf(EntityFailed.class)
+                        .hasMessageContaining("a value in the component card of Booking");
+            }
+            app.entity(Old.Show.class, "other").await(new Old.Show.Book("A1", "bob"));
 
             app.switchTo(New.node());
             assertThat(((New.Seats) app.state(New.Show.class, "s")).byName())
-                    .containsEntry("A1", new New.Booking("bob", null));
+                    .containsExactly(Map.entry("A1", new New.Booking("ann", "visa")));
         });
     }
 
     @Test
-    void a_workflow_that_would_lose_a_value_is_listed_as_stuck_until_the_release_returns() {
+    void a_workflow_with_a_newer_value_is_listed_as_stuck_until_the_release_returns() {
         try (ClusterKit app = ClusterKit.of(Old.node(), 1)) {
             app.switchTo(New.node());
             app.entity(New.Trip.class, "t")
@@ -119,7 +120,7 @@ class RolledBackReleaseTest {
                     .singleElement()
                     .extracting(WorkflowStatus::reason)
                     .asString()
-                    .contains("deploy that release again");
+                    .contains("deploy it again");
             app.switchTo(New.node());
             app.advance(Duration.ofHours(1));
             assertThat(app.entity(New.Trip.class, "t")

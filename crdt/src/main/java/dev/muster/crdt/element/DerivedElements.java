@@ -17,7 +17,8 @@ public final class DerivedElements {
     };
 
     /** A wrapper whose type marks a codec as derived. */
-    private record DerivedDecoder<T>(Function<byte[], T> decode) implements Function<byte[], T> {
+    private record DerivedDecoder<T>(Function<byte[], T> decode, boolean hasSeveralEncodings)
+            implements Function<byte[], T> {
         @Override
         public T apply(byte[] bytes) {
             return decode.apply(bytes);
@@ -33,11 +34,11 @@ public final class DerivedElements {
     }
 
     /**
-     * Returns whether the codec was derived from a class. With such a codec, one value can have several stored
-     * encodings, written by releases with different record components.
+     * Returns whether equal values can have different stored encodings, because their class has its own equality, or has
+     * dropped a component.
      */
-    public static boolean isDerived(Element<?> element) {
-        return element.decode() instanceof DerivedDecoder<?>;
+    public static boolean hasSeveralEncodings(Element<?> element) {
+        return element.decode() instanceof DerivedDecoder<?> decoder && decoder.hasSeveralEncodings();
     }
 
     /** Returns the stored encodings that this release decodes to {@code value}. */
@@ -61,11 +62,12 @@ public final class DerivedElements {
     }
 
     private static <T> Element<T> derive(Class<T> type) {
-        Element<T> element = ServiceLoader.load(ElementFactory.class, ElementFactory.class.getClassLoader())
+        ElementFactory factory = ServiceLoader.load(ElementFactory.class, ElementFactory.class.getClassLoader())
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("Element.of(" + type.getSimpleName()
-                        + ".class) needs dev.muster:muster-runtime, with its META-INF/services, on the class path"))
-                .create(type);
-        return new Element<>(element.encode(), new DerivedDecoder<>(element.decode()));
+                        + ".class) needs dev.muster:muster-runtime, with its META-INF/services, on the class path"));
+        Element<T> element = factory.create(type);
+        return new Element<>(
+                element.encode(), new DerivedDecoder<>(element.decode(), !factory.encodesEqualValuesAlike(type)));
     }
 }

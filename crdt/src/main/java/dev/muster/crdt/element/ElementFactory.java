@@ -13,4 +13,7 @@ public interface ElementFactory {
      * @throws IllegalArgumentException if the class cannot be encoded
      */
     <T> Element<T> create(Class<T> type);
+
+    /** Returns false if two values of a class may be equal although their encodings differ. */
+    boolean encodesEqualValuesAlike(Class<?> type);
 }

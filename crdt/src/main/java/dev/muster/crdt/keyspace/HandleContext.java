@@ -2,6 +2,7 @@ package dev.muster.crdt.keyspace;
 
 import dev.muster.crdt.Element;
 import dev.muster.crdt.Level;
+import dev.muster.crdt.NotCaughtUp;
 import dev.muster.crdt.SessionToken;
 import dev.muster.crdt.element.EndListener;
 import dev.muster.membership.Subscription;
@@ -94,6 +95,9 @@ public record HandleContext(Executor executor, Function<Duration, Executor> dela
     public static <T> T decode(String key, Element<T> element, byte[] bytes) {
         try {
             return element.decode().apply(bytes.clone());
+        } catch (NotCaughtUp unread) {
+            throw new NotCaughtUp(
+                    "A value of [" + key + "] cannot be read on this node, because " + unread.getMessage());
         } catch (Exception failure) { // Kotlin code can throw checked exceptions without declaring them.
             throw new IllegalStateException(
                     "Failed to decode a value of [" + key + "]; it may have been written with a different element type",

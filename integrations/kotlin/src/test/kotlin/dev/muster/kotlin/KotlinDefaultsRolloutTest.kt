@@ -57,13 +57,12 @@ class KotlinDefaultsRolloutTest {
     }
 
     @Test
-    fun an_explicit_null_survives_an_edit_on_an_old_node() {
+    fun an_old_node_refuses_a_state_whose_null_replaces_a_default() {
         val guard = RolloutGuard().apply { update(null, true) }
-        val edit = old.encodeState(Old.State("ann", 2))
 
-        val stored = guard.keepUnknownComponents(old, new.encodeState(cleared), edit, false) ?: edit
+        val stored = old.decodeState(new.encodeState(New.State("ann", 1, plan = null)))
 
-        assertThat(new.decodeState(stored).valueEvenIfPartial()).isEqualTo(cleared.copy(visits = 2))
+        assertThat(guard.unreadValues().find(old, "p", stored).map { it.name() }).contains("plan")
     }
 
     @Test

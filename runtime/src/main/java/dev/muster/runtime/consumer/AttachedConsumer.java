@@ -144,7 +144,8 @@ final class AttachedConsumer<V> {
                     "the stored event cannot be deserialized: " + ConsumerFailures.describe(damaged.cause()),
                     damaged.cause());
         }
-        EntityEvent<V> decoded = stored.map(event -> (V) host.decodeEvent(definition.entityClass(), event));
+        EntityEvent<V> decoded =
+                stored.map(event -> (V) host.decodeEvent(definition.entityClass(), stored.entityId(), event));
         return decoded.isGap() ? decoded : decoded.withContext(StoredEventNames.contextOf(stored.event()));
     }
 

@@ -63,7 +63,7 @@ interface ConsumerHost {
      */
     String storedName(Class<?> entityClass);
 
-    Object decodeEvent(Class<?> entityClass, Object stored);
+    Object decodeEvent(Class<?> entityClass, String entityId, Object stored);
 
     /**
      * Starts to read the events of a share after its stored offset. If the share has no layout yet, the feed contains

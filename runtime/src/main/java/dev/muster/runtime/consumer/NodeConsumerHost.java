@@ -134,8 +134,8 @@ final class NodeConsumerHost implements ConsumerHost {
     }
 
     @Override
-    public Object decodeEvent(Class<?> entityClass, Object stored) {
-        return sharding.storedEvent(entityClass, stored);
+    public Object decodeEvent(Class<?> entityClass, String entityId, Object stored) {
+        return sharding.storedEvent(entityClass, entityId, stored);
     }
 
     @Override

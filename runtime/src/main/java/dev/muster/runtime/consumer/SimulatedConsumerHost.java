@@ -137,8 +137,8 @@ final class SimulatedConsumerHost implements ConsumerHost {
     }
 
     @Override
-    public Object decodeEvent(Class<?> entityClass, Object stored) {
-        return eventLog.decodeEvent(entityClass, stored);
+    public Object decodeEvent(Class<?> entityClass, String entityId, Object stored) {
+        return eventLog.decodeEvent(entityClass, entityId, stored);
     }
 
     @Override

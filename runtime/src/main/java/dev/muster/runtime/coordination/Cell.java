@@ -3,6 +3,7 @@ package dev.muster.runtime.coordination;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  *       the write may have happened or may still happen.
  *   <li>{@link CancellationException} if the thread is interrupted. The write may have happened or may still happen.
  *   <li>{@link UnserializableMessage} if the value cannot be encoded or is larger than 256 KiB.
+ *   <li>{@link NotOwner} if another release has stored a value in a component that this one lacks. Nothing was written.
  *   <li>{@link IllegalStateException} if the cell holds a value of a different type, or the node has stopped.
  * </ul>
  *
@@ -60,7 +62,7 @@ public final class Cell<T> {
     /** Returns the current value, or an empty {@code Optional} if the cell has never been written. */
     public Optional<T> get() {
         CellState.Content current = new RetryingCall().read();
-        return current.version() == 0 ? Optional.empty() : Optional.of(codec.decode(current.bytes()));
+        return current.version() == 0 ? Optional.empty() : Optional.of(decode(current));
     }
 
     /**
@@ -92,7 +94,12 @@ public final class Cell<T> {
      */
     public boolean replace(T expected, T newValue) {
         Objects.requireNonNull(expected, "the expected value must not be null; use setIfAbsent for an empty cell");
-        return writeIf(current -> current.version() > 0 && areEqual(codec.decode(current.bytes()), expected), newValue);
+        return writeIf(current -> current.version() > 0 && areEqual(decode(current), expected), newValue);
+    }
+
+    private T decode(CellState.Content content) {
+        return codec.decodeWhole(
+                content.bytes(), false, reason -> new NotOwner(this + " cannot be read here, because " + reason));
     }
 
     /**
@@ -104,7 +111,7 @@ public final class Cell<T> {
     }
 
     private boolean writeIf(Predicate<CellState.Content> condition, T newValue) {
-        byte[] bytes = codec.encode(Objects.requireNonNull(newValue, "the value of a cell must not be null"));
+        byte[] bytes = codec.encodeWithMarks(Objects.requireNonNull(newValue, "the value of a cell must not be null"));
         if (bytes.length > MAX_VALUE_BYTES) {
             throw new UnserializableMessage(
                     "a value of " + this + " must have at most " + MAX_VALUE_BYTES + " bytes, had " + bytes.length);

@@ -1,6 +1,7 @@
 package dev.muster.runtime.element;
 
 import dev.muster.crdt.Element;
+import dev.muster.crdt.NotCaughtUp;
 import dev.muster.crdt.element.ElementFactory;
 import dev.muster.sharding.bridge.ValueCodec;
 import java.util.Objects;
@@ -12,6 +13,11 @@ public final class RecordElementFactory implements ElementFactory {
         ValueCodec<T> codec = new ValueCodec<>(type);
         return new Element<>(
                 value -> codec.encodeCanonically(Objects.requireNonNull(value, "a replicated value must not be null")),
-                codec::decode);
+                bytes -> codec.decodeWhole(bytes, true, NotCaughtUp::new));
+    }
+
+    @Override
+    public boolean encodesEqualValuesAlike(Class<?> type) {
+        return new ValueCodec<>(type).encodesEqualValuesAlike();
     }
 }

@@ -24,6 +24,7 @@ import dev.muster.persistence.store.OpenStores;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
+import dev.muster.runtime.admin.UnreadEndpoints;
 import dev.muster.runtime.api.ApiFeature;
 import dev.muster.runtime.config.NodeConfig;
 import dev.muster.runtime.consumer.Consumers;
@@ -390,6 +391,9 @@ public final class NodeStartup {
         NodeHooks hooks = components.hooks();
         ReadinessChecks.register(services, components.shutdown(), mayHost);
         components.features().forEach(feature -> feature.open(services, hooks));
+        UnreadEndpoints unread = new UnreadEndpoints(services.system(), releaseManager);
+        hooks.adminReads().put("/muster/unread", unread::list);
+        hooks.adminCommands().put("/muster/unread/give-up", unread::giveUp);
         new AdminRoutes(services, hooks).startQueryActor(components.shutdown()::close, MusterVersion.current());
         startWebServer();
         joinCluster(deadline);

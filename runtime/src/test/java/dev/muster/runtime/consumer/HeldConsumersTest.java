@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Test;
 @SuppressWarnings("SameNameButDifferent") // each release has its own records of the same name
 class HeldConsumersTest {
     private static final Duration LONG = Duration.ofMinutes(3);
-    private static final EntitySettings TRIMMED = EntitySettings.defaults().withSnapshots(new SnapshotSettings(2, 2));
+
+    /** With a snapshot after each event, the old release can run an entity whose events it cannot read. */
+    private static final EntitySettings TRIMMED = EntitySettings.defaults().withSnapshots(new SnapshotSettings(1, 2));
 
     private final Set<String> handled = new LinkedHashSet<>();
     private final AtomicInteger erasingRuns = new AtomicInteger();
@@ -217,6 +219,7 @@ class HeldConsumersTest {
         app.switchTo(newRelease());
         share(app).await(new ConsumerShare.Pause());
         pay(app, 1);
+        app.advance(Duration.ofSeconds(1));
         app.switchTo(oldRelease());
         resume(app);
         return app;

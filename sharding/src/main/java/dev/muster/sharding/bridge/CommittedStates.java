@@ -170,8 +170,7 @@ public final class CommittedStates {
             throw new IllegalStateException("expected an entity's state in the store, but found a "
                     + stored.getClass().getName());
         }
-        // Each release has its own rows, so a newer one computes its rows from the whole state.
-        Object state = protocol.decodeState(record.state()).valueEvenIfPartial();
+        Object state = typeContext.createStorage().readState(entityId, record.state());
         return new Committed(
                 version,
                 state instanceof WorkflowState<?> workflow ? describe(workflow) : state,

@@ -10,9 +10,11 @@ import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.core.storage.UnreadableData;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.InitialNotes;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.schema.Waiver;
 import dev.muster.sharding.workflow.UnreadableWorkflows;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -91,9 +93,7 @@ public final class StoredEntityInspector {
     public Optional<JsonValue> inspectEvent(Object stored) {
         return stored instanceof StoredEvent event
                 ? Optional.of(toJsonUpcastIfPossible(
-                        event.event(),
-                        encoded -> protocol.encodeEvent(
-                                protocol.decodeEvent(encoded).valueEvenIfPartial())))
+                        event.event(), encoded -> protocol.encodeEvent(wholeValueOf(protocol.decodeEvent(encoded)))))
                 : Optional.empty();
     }
 
@@ -118,17 +118,19 @@ public final class StoredEntityInspector {
     public JsonValue inspectState(Object stored) {
         if (stored instanceof StoredState state) {
             return toJsonUpcastIfPossible(
-                    state.state(),
-                    encoded ->
-                            protocol.encodeState(protocol.decodeState(encoded).valueEvenIfPartial()));
+                    state.state(), encoded -> protocol.encodeState(wholeValueOf(protocol.decodeState(encoded))));
         }
         throw new IllegalStateException("expected an entity's state in the store, but found a "
                 + stored.getClass().getName());
     }
 
     /** Decodes a value from the durable state store. This runs upcasts, which may throw anything. */
-    public Object decodeState(Object stored) {
-        return protocol.decodeState(((StoredState) stored).state()).valueEvenIfPartial();
+    public Object decodeState(String entityId, Object stored) {
+        return typeContext.createStorage().readState(entityId, ((StoredState) stored).state());
+    }
+
+    private Object wholeValueOf(Decoded stored) {
+        return typeContext.rollout().unreadValues().requireWhole(protocol, Waiver.ANY, stored);
     }
 
     /** Returns the status of an unfinished workflow for which {@link #decodeState} has failed. */

@@ -31,7 +31,7 @@ public record StoredWorkflow(
             StoredEntityInspector inspector, WorkflowGraph graph, String id, Object stored) {
         WorkflowState<?> state;
         try {
-            state = (WorkflowState<?>) inspector.decodeState(stored);
+            state = (WorkflowState<?>) inspector.decodeState(id, stored);
         } catch (Exception unreadable) { // Upcasts and the plan's constructor are user code and may throw anything.
             return inspector
                     .findUnreadableStatus(stored, unreadable)

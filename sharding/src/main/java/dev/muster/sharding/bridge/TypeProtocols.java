@@ -104,7 +104,7 @@ public final class TypeProtocols {
     public List<String> schemaLines() {
         return types.values().stream()
                 .flatMap(type -> Stream.concat(
-                        type.schema().lines().stream(),
+                        Stream.concat(type.schema().lines().stream(), type.protobufLines().stream()),
                         type.isEventSourced()
                                 ? Stream.of(retentionLine(type.name(), typesWithRetention.contains(type.name())))
                                 : PlanOptionality.markOf(type).stream()))
@@ -124,10 +124,6 @@ public final class TypeProtocols {
                 types.values(),
                 name -> baseline.contains(retentionLine(name, true))
                         || (typesWithRetention.contains(name) && !baseline.contains(retentionLine(name, false))));
-    }
-
-    public List<String> findCarriedComponents(List<String> baseline) {
-        return RolloutCheck.findCarriedComponents(baseline, types.values());
     }
 
     public List<String> findRollbackProblems(List<String> baseline) {

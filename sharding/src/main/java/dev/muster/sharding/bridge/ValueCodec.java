@@ -5,10 +5,12 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.CanonicalEncoding;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.JsonEncoder;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.TypeCodec;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.function.Function;
 
 /**
  * Encodes values of one type with the codec that is used for entity states. Cells and replicated data use it. Thread
@@ -65,6 +67,31 @@ public final class ValueCodec<T> {
         byte[] bytes = CanonicalEncoding.encode(codec, value).bytes();
         decode(bytes);
         return bytes;
+    }
+
+    /** Encodes like {@link #encode}, and marks the values that look empty for {@link #decodeWhole}. */
+    public byte[] encodeWithMarks(T value) {
+        codec.encodeForStorage(value);
+        return codec.encodeWithMarks(value).bytes();
+    }
+
+    /** Returns whether equal values are certain to have equal results of {@link #encodeCanonically}. */
+    public boolean encodesEqualValuesAlike() {
+        return codec.encodesEqualValuesAlike();
+    }
+
+    /**
+     * Decodes a value that another release may have written.
+     *
+     * @param isCanonical whether the bytes are from {@link #encodeCanonically}
+     * @param refusal creates the exception for a value in a component that this release lacks, from its description
+     */
+    public T decodeWhole(byte[] bytes, boolean isCanonical, Function<String, RuntimeException> refusal) {
+        try {
+            return type.cast(Objects.requireNonNull(codec.decodeWhole(new Cbor(bytes), isCanonical)));
+        } catch (ReleaseMismatchException unread) {
+            throw refusal.apply(String.valueOf(unread.getMessage()));
+        }
     }
 
     /** Decodes a value. Throws {@link UnserializableMessage} if the bytes are not a valid encoding of the type. */

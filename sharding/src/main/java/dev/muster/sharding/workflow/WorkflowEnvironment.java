@@ -6,7 +6,6 @@ import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.limit.RateLimits;
-import java.time.Duration;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,13 +40,6 @@ public interface WorkflowEnvironment extends EntityEnvironment, RateLimits.Host 
     default void onStateUnreadable(TypeProtocol protocol, EntityName entity, Cbor state, String reason) {
         UnreadableWorkflows.findStatus(protocol, state, reason)
                 .ifPresent(status -> stuckWorkflows().add(entity, status, now(), UnreadableWorkflows.STUCK_ENTRY_TTL));
-    }
-
-    /** The workflow renews the entry each time that it retries the change. */
-    @Override
-    default void onChangeRefused(TypeProtocol protocol, EntityName entity, Cbor state, String reason) {
-        UnreadableWorkflows.findStatus(protocol, state, reason)
-                .ifPresent(status -> stuckWorkflows().add(entity, status, now(), Duration.ofMinutes(3)));
     }
 
     @Override

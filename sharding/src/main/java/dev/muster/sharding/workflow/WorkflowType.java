@@ -1,8 +1,6 @@
 package dev.muster.sharding.workflow;
 
 import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.foundation.codec.ProcessType;
@@ -84,14 +82,6 @@ public final class WorkflowType implements ProcessType {
         return WireCodec.typeFactory().constructParametricType(WorkflowState.class, planTypeOf(workflowClass));
     }
 
-    /** The first change of a plan is stored beside the initial one, which it continues. */
-    @Override
-    public void alignStoredState(JsonNode stored, JsonNode next) {
-        if (stored instanceof ObjectNode state && !stored.hasNonNull("changed") && next.hasNonNull("changed")) {
-            state.set("changed", state.get("plan"));
-        }
-    }
-
     @Override
     public boolean isStart(String requestName) {
         return requestName.equals(START_REQUEST) || requestName.equals(RUN_REQUEST);
@@ -112,11 +102,6 @@ public final class WorkflowType implements ProcessType {
     @Override
     public boolean ownsReminder(String name) {
         return name.startsWith(REMINDER_PREFIX) || name.equals(DeliveryState.TOMBSTONE_REMINDER);
-    }
-
-    @Override
-    public boolean ownsRecord(String name) {
-        return name.startsWith("Workflow.");
     }
 
     @Override

@@ -43,6 +43,7 @@ import picocli.CommandLine.ScopeType;
             IdsCommand.class,
             KeysCommand.class,
             ErasuresCommand.class,
+            UnreadCommand.class,
             EventsCommand.class,
             ConsumersCommand.class,
             ViewsCommand.class,

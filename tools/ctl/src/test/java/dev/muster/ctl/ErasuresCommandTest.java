@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
+import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import java.nio.file.Path;
@@ -138,8 +139,10 @@ class ErasuresCommandTest {
                 .start();
     }
 
+    /** Its snapshots let the old release run the entities, although it cannot read their events. */
     private Node startNew() {
-        return shop().entity(New.Tab.class, New.Tab::new)
+        return shop().entity(
+                        New.Tab.class, New.Tab::new, EntitySettings.defaults().withSnapshotEvery(1))
                 .consumer(
                         "till",
                         New.Tab.class,

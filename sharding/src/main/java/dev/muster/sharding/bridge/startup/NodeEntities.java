@@ -257,8 +257,8 @@ public final class NodeEntities {
         return requireRegion(regions, type).typeContext().protocol().name();
     }
 
-    public Object storedEvent(Class<?> type, Object stored) {
-        return requireRegion(regions, type).typeContext().createStorage().decodeEvent(stored);
+    public Object storedEvent(Class<?> type, String entityId, Object stored) {
+        return requireRegion(regions, type).typeContext().createStorage().readEvent(entityId, stored);
     }
 
     public boolean isStoredEvent(Object stored) {

@@ -12,11 +12,13 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -57,16 +59,18 @@ public final class StoredDataCheck {
      */
     public Optional<String> findLostSnapshot(ReleaseContract contract, Predicate<String> deletesEvents) {
         for (TypeProtocol protocol : protocols) {
-            boolean isRollback = contract.isRollback(protocol.name(), protocols);
             // Only the contract's release can have deleted events, because no release does during a rollout.
-            List<DataRisk> risks = contract.readerSchema(protocol.name())
-                    .map(writer -> new SchemaComparison(writer, protocol.schema(), name -> false)
-                            .findRisksInSnapshots(isRollback))
-                    .orElse(List.of());
+            SchemaComparison comparison = new SchemaComparison(
+                    contract.readerSchema(protocol.name()).orElse(protocol.schema()), protocol.schema(), name -> false);
+            List<DataRisk> risks = comparison.findRisksInSnapshots();
+            Set<String> lacking = comparison.overlap().unread().stream()
+                    .filter(component -> !protocol.schema().declaresDropOf(component))
+                    .map(UnreadComponent::name)
+                    .collect(Collectors.toSet());
             if (!risks.isEmpty() && deletesEvents.test(protocol.name())) {
                 Search search = new Search(protocol, risks);
                 Optional<String> loss =
-                        scanner.findInJournals(protocol.name(), id -> search.checkSnapshots(id, isRollback));
+                        scanner.findInJournals(protocol.name(), id -> search.checkSnapshots(id, lacking));
                 if (loss.isPresent()) {
                     return loss;
                 }
@@ -141,20 +145,20 @@ public final class StoredDataCheck {
                             + " schema or applyVersion");
         }
 
-        Optional<String> checkSnapshots(String persistenceId, boolean isRollback) {
+        Optional<String> checkSnapshots(String persistenceId, Set<String> lacking) {
             long newestNr = 0;
             long readableNr = 0;
             for (SelectedSnapshot snapshot : readSnapshots(entityOf(persistenceId))) {
                 long sequenceNr = snapshot.metadata().sequenceNr();
                 newestNr = Math.max(newestNr, sequenceNr);
-                readableNr = isReadable(snapshot, isRollback) ? Math.max(readableNr, sequenceNr) : readableNr;
+                readableNr = isReadable(snapshot, lacking) ? Math.max(readableNr, sequenceNr) : readableNr;
             }
             return readableNr == newestNr || hasEntry(persistenceId, readableNr + 1) || startsAtErasure(persistenceId)
                     ? Optional.empty()
                     : Optional.of(describe(risks, persistenceId) + ", whose older events are deleted");
         }
 
-        private boolean isReadable(SelectedSnapshot snapshot, boolean isRollback) {
+        private boolean isReadable(SelectedSnapshot snapshot, Set<String> lacking) {
             if (!(snapshot.snapshot() instanceof StoredState stored)) {
                 return false;
             }
@@ -166,8 +170,8 @@ public final class StoredDataCheck {
             }
             Decoded decoded = schema.readExactly(stored.state());
             return StoredValues.isReadWhole(decoded, stored.state().cbor(), risks)
-                    && decoded.findIgnored(
-                                    ignored -> isRollback && !protocol.schema().declaresDropOf(ignored.component()))
+                    && decoded.findIgnored(ignored ->
+                                    lacking.contains(ignored.component().name()))
                             .isEmpty();
         }
 

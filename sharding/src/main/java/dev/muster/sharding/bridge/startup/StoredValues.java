@@ -50,7 +50,6 @@ final class StoredValues {
         // Without a successor that is absent, the writer had both components, or the value has no record for the new
         // one.
         return !successors.isEmpty()
-                || replacement.gained().isEmpty()
                 || (replacement.isMove()
                         && WireCodec.readTree(stored.bytes())
                                         .findValues(replacement.lost())

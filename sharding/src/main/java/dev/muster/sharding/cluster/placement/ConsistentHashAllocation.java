@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,6 +61,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
     private final ShardBalancing balancing;
     private final ShardMoveStats moveStats;
     private final StoreAccessTable storeAccess;
+    private final UnreadShardTable unreadShards;
     private final AnnouncedDrains drains;
     private final String typeName;
     private final ProtocolRegistry protocols;
@@ -87,6 +89,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         this.drains = AnnouncedDrains.of(system);
         this.moveStats = ShardMoveStats.of(system);
         this.storeAccess = StoreAccess.of(system).table();
+        this.unreadShards = UnreadShards.of(system).table();
         this.prepareHandOffs = prepareHandOffs;
         HostRoles.parse(hostAndPort(cluster.selfAddress()), cluster.getSelfRoles());
     }
@@ -168,7 +171,34 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
                 .ifPresent(layout -> balancing
                         .hostsFor(typeName, shards, policy, layout)
                         .forEach((shard, address) -> homes.put(shard.toString(), regions.get(address))));
+        placeOnReaders(shards, shardsByAddress(hostRegions), peers)
+                .forEach((shard, address) -> homes.put(shard.toString(), regions.get(address)));
         return homes;
+    }
+
+    /** Returns the host for each of the shards that only some releases can read. */
+    private Map<ShardId, String> placeOnReaders(
+            SortedSet<ShardId> shards, SortedMap<String, Collection<ShardId>> hosted, List<PlacementMember> peers) {
+        Map<List<String>, SortedSet<ShardId>> byReaders = new LinkedHashMap<>();
+        findReaders(peers, hosted.keySet()).forEach((shard, readers) -> {
+            if (shards.contains(shard)) {
+                byReaders.computeIfAbsent(readers, same -> new TreeSet<>()).add(shard);
+            }
+        });
+        Map<ShardId, String> hosts = new TreeMap<>();
+        byReaders.forEach((readers, ofReaders) -> policy.computePlacement(Set.copyOf(readers), peers)
+                .ifPresent(placement ->
+                        hosts.putAll(ShardAllocation.of(placement, hosted).hostsFor(ofReaders))));
+        return hosts;
+    }
+
+    private SortedMap<ShardId, List<String>> findReaders(List<PlacementMember> peers, Set<String> registered) {
+        Map<String, String> releaseByHost = new TreeMap<>();
+        cluster.state()
+                .getMembers()
+                .forEach(member ->
+                        releaseByHost.put(hostAndPort(member.address()), ReleaseRoles.protocolHash(member.getRoles())));
+        return unreadShards.findReaders(typeName, releaseByHost, eligibleHosts(peers, registered));
     }
 
     /**
@@ -176,6 +206,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
      * again in the meantime.
      *
      * <p>Balancing pauses while a host without the store has not been evacuated. It then continues without that host.
+     * It also pauses while only some hosts can read a shard, because it would move such shards back and forth.
      */
     @Override
     public Future<Set<String>> rebalance(
@@ -198,6 +229,16 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
             moveStats.record(MoveCause.STORE, due.size());
             return Futures.successful(due);
         }
+        SortedMap<ShardId, List<String>> readers =
+                findReaders(targetMembersWithStore(state, hosted.keySet()), hosted.keySet());
+        if (!readers.isEmpty()) {
+            balancing.suspend(typeName);
+            Set<String> unread =
+                    state.getUnreachable().isEmpty() ? findUnread(readers, hosted, peers) : new TreeSet<>();
+            unread.removeAll(rebalanceInProgress);
+            moveStats.record(MoveCause.RELEASE, unread.size());
+            return Futures.successful(unread);
+        }
         List<String> stalling = stallingHosts(targetMembersWithStore(state, hosted.keySet()), hosted.keySet());
         Set<String> stalled = shardsOn(stalling, hosted);
         if (!stalled.isEmpty() && state.getUnreachable().isEmpty()) {
@@ -214,6 +255,17 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
         excluded.addAll(unready);
         hosted.keySet().removeAll(excluded);
         return balance(hosted, excludeHosts(peers, excluded), unreadySurplus, rebalanceInProgress);
+    }
+
+    /** Returns the shards whose host cannot read them. One that is leaving hands its shards off by itself. */
+    private static Set<String> findUnread(
+            Map<ShardId, List<String>> readers, Map<String, Collection<ShardId>> hosted, List<PlacementMember> peers) {
+        return eligibleHosts(peers, hosted.keySet()).stream()
+                .flatMap(host -> hosted.getOrDefault(host, List.of()).stream()
+                        .filter(shard ->
+                                !readers.getOrDefault(shard, List.of(host)).contains(host)))
+                .map(ShardId::toString)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** A hand-off needs a reply from every region, so none starts while a member is unreachable. */

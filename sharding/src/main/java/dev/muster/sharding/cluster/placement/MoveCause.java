@@ -9,5 +9,7 @@ enum MoveCause {
     /** A host is overloaded. This includes the shard that it receives in exchange. */
     LOAD,
     /** A host has lost the store, and another one reaches it. */
-    STORE
+    STORE,
+    /** The release of its host cannot read one of its entities. */
+    RELEASE
 }

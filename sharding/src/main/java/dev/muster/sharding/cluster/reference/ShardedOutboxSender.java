@@ -100,7 +100,10 @@ public final class ShardedOutboxSender implements OutboxSender {
     @Override
     public Optional<UnreadComponent> findNewerInReply(OutgoingMessage message, Decoded reply) {
         EntityGateway receiver = requireGateway(message.to());
-        return receiver.typeContext().rollout().findNewerInReply(receiver.protocol(), reply);
+        return receiver.typeContext()
+                .rollout()
+                .unreadValues()
+                .findInReply(message.to().id(), reply);
     }
 
     @Override

@@ -28,6 +28,9 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private static final Logger LOG = OneLineLogger.of(ReleaseActor.class);
     private static final Duration TICK_INTERVAL = Duration.ofSeconds(1);
 
+    /** How often the contract is read again while entities or consumers are stopped by values that they cannot read. */
+    private static final Duration WAIVER_CHECK_INTERVAL = Duration.ofSeconds(3);
+
     private final Cluster cluster = Cluster.get(getContext().getSystem());
     private final OtherMembers otherMembers;
     private final ApplicationStart application =
@@ -46,6 +49,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
     private boolean isSettling;
     private boolean isAwaitingApplication;
     private boolean isReloading;
+    private long nextWaiverCheckNanos = System.nanoTime();
 
     /** Whether a member of another release has joined since the contract was last read. */
     private boolean needsReload;
@@ -143,7 +147,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
      */
     private void updateMemberReleases() {
         boolean areKnown = releaseManager.setMemberHashes(Set.copyOf(otherReleaseHashes.values()));
-        needsReload &= !areKnown;
+        needsReload = (needsReload && !areKnown) || (isWaiverCheckDue() && releaseManager.takeRefusals());
         if (needsReload && !isReloading) {
             needsReload = false;
             isReloading = true;
@@ -152,6 +156,12 @@ final class ReleaseActor extends AbstractActorWithTimers {
                     .reloadJoinedReleases()
                     .whenComplete((done, failure) -> self.tell(new ReloadResult(failure == null), ActorRef.noSender()));
         }
+    }
+
+    private boolean isWaiverCheckDue() {
+        boolean isDue = !isReloading && System.nanoTime() - nextWaiverCheckNanos >= 0;
+        nextWaiverCheckNanos = isDue ? System.nanoTime() + WAIVER_CHECK_INTERVAL.toNanos() : nextWaiverCheckNanos;
+        return isDue;
     }
 
     private void refreshRolloutState() {

@@ -6,8 +6,9 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.ComponentHistory;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.foundation.schema.ProtobufSchema;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
-import dev.muster.sharding.foundation.schema.UnreadComponent;
+import dev.muster.sharding.foundation.schema.Waiver;
 import dev.muster.sharding.workflow.WorkflowType;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -46,13 +47,17 @@ import java.util.zip.CRC32;
  * @param joinedReleases the protocol lines of the other releases that have joined since the contract was settled, by
  *     protocol hash. Members check the requests that they store against these. An older version of Muster drops this
  *     and {@code absentTypes} when it rewrites the contract
+ * @param waivers by entity type name. An older version of Muster drops them too, which only stops more entities
+ * @param protobufLines the {@link ProtobufSchema} of all releases that have joined; an older version drops these too
  */
 @Pure
 public record ReleaseContract(
         SortedMap<String, TypeContract> types,
         SortedMap<String, WorkflowStepHistory> steps,
         SortedSet<String> absentTypes,
-        SortedMap<String, List<String>> joinedReleases) {
+        SortedMap<String, List<String>> joinedReleases,
+        SortedMap<String, List<Waiver>> waivers,
+        SortedSet<String> protobufLines) {
     /** The contract of a store that has none yet. */
     public static final ReleaseContract EMPTY = new ReleaseContract(Collections.emptySortedMap());
 
@@ -67,11 +72,19 @@ public record ReleaseContract(
         steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
         absentTypes = Collections.unmodifiableSortedSet(new TreeSet<>(absentTypes));
         joinedReleases = Collections.unmodifiableSortedMap(new TreeMap<>(joinedReleases));
+        waivers = Collections.unmodifiableSortedMap(new TreeMap<>(waivers));
+        protobufLines = Collections.unmodifiableSortedSet(new TreeSet<>(protobufLines));
     }
 
-    /** Creates a contract without steps, absent types or joined releases. */
+    /** Creates a contract without steps, absent types, joined releases or waivers. */
     public ReleaseContract(SortedMap<String, TypeContract> types) {
-        this(types, Collections.emptySortedMap(), Collections.emptySortedSet(), Collections.emptySortedMap());
+        this(
+                types,
+                Collections.emptySortedMap(),
+                Collections.emptySortedSet(),
+                Collections.emptySortedMap(),
+                Collections.emptySortedMap(),
+                Collections.emptySortedSet());
     }
 
     /**
@@ -191,13 +204,14 @@ public record ReleaseContract(
      * if the release can read everything.
      */
     public List<String> findDataLosses(Collection<TypeProtocol> protocols) {
-        return Stream.concat(
+        List<String> losses = Stream.concat(
                         findRefusedTypes(protocols).stream(),
                         findRisks(protocols).stream()
                                 .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
                                 .map(DataRisk::toString))
                 .distinct()
                 .toList();
+        return losses.isEmpty() ? findAmbiguousChanges(protocols) : losses; // A rename is a removal too.
     }
 
     /** Returns one message for each change that is refused whatever is stored, because no search could rule out a loss. */
@@ -215,31 +229,79 @@ public record ReleaseContract(
 
     /** Returns what any release may have stored that a release with these protocols would not read whole. */
     public List<DataRisk> findRisks(Collection<TypeProtocol> protocols) {
-        List<DataRisk> risks = new ArrayList<>(findRisksFrom(
+        return findRisksFrom(
                 protocols,
                 type -> Stream.of(type.legacyLines(), type.abortedLines(), joinedReleases.values())
-                        .flatMap(Collection::stream)));
-        protocols.forEach(protocol -> risks.addAll(findRollbackRisks(protocol.schema(), protocols)));
-        return risks;
+                        .flatMap(Collection::stream));
     }
 
     /**
-     * Returns the newer components of the contract's release that are in elements. The reader could not change such an
-     * element without losing them, so it is refused if they have values.
+     * Returns one message for each component of the contract's release that a release lacks without a declaration. It may
+     * be a fix of an earlier release, which looks the same as a removal. Only a rollback may lack one.
      */
-    private List<DataRisk> findRollbackRisks(EntitySchema reader, Collection<TypeProtocol> protocols) {
-        SortedSet<UnreadComponent> unread = readerSchema(reader.typeName())
-                .map(current -> SchemaComparison.findOverlap(current, reader).unread())
-                .orElseGet(TreeSet::new);
-        return unread.stream()
-                .filter(component -> reader.isInElementOfState(component.recordName()))
-                .filter(component -> componentHistory(reader, protocols).newer().contains(component))
-                .map(component -> DataRisk.ofNewerComponent(reader.typeName(), component))
+    private List<String> findUndeclaredRemovals(Collection<TypeProtocol> protocols) {
+        return protocols.stream()
+                .filter(protocol -> !isRollback(protocol.name(), protocols))
+                .flatMap(protocol -> readerSchema(protocol.name()).stream()
+                        .flatMap(
+                                current -> SchemaComparison.findUndeclaredRemovals(
+                                        current, protocol.schema(), waiversOf(protocol.name()))
+                                        .stream()))
                 .toList();
     }
 
+    /** Returns one message for each added component that stored data lacks, and that would differ on each read. */
+    private List<String> findChangingDefaults(Collection<TypeProtocol> protocols) {
+        return protocols.stream()
+                .filter(protocol -> !isRollback(protocol.name(), protocols))
+                .flatMap(protocol -> readerSchema(protocol.name()).stream()
+                        .flatMap(current -> SchemaComparison.findOverlap(protocol.schema(), current).certain().stream())
+                        .filter(protocol::hasChangingInitialValue)
+                        .map(added -> protocol.name() + ": stored data lacks the new field " + added.name() + " of "
+                                + added.recordName() + ", whose initial value would differ after each restart; set it"
+                                + " where the object is created, or write a new version with an upcast"))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns one message for each change to the stored data's types whose meaning would have to be guessed. */
+    List<String> findAmbiguousChanges(Collection<TypeProtocol> protocols) {
+        List<String> changes = new ArrayList<>(findUndeclaredRemovals(protocols));
+        changes.addAll(findChangingDefaults(protocols));
+        protocols.forEach(protocol ->
+                changes.addAll(compareProtobuf(protocol, protobufLines).conflicts()));
+        return changes;
+    }
+
+    public List<Waiver> waiversOf(String typeName) {
+        return waivers.getOrDefault(typeName, List.of());
+    }
+
+    ReleaseContract withWaivers(String typeName, Stream<Waiver> ofType) {
+        SortedMap<String, List<Waiver>> next = new TreeMap<>(waivers);
+        next.put(typeName, ofType.distinct().sorted().toList());
+        next.values().removeIf(List::isEmpty);
+        return new ReleaseContract(types, steps, absentTypes, joinedReleases, next, protobufLines);
+    }
+
+    /** Lets a joining release decide again about each component that it has, because it may store new values there. */
+    private ReleaseContract withDeclaredWaivers(Collection<TypeProtocol> protocols) {
+        ReleaseContract next = this;
+        for (TypeProtocol protocol : persistentOnly(protocols)) {
+            Stream<Waiver> ofOthers = waiversOf(protocol.name()).stream().filter(waiver -> {
+                ComponentHistory history = componentHistory(protocol);
+                return Stream.concat(history.allNewer(), history.removed().stream())
+                        .anyMatch(waiver::concerns);
+            });
+            next = next.withWaivers(
+                    protocol.name(), Stream.concat(ofOthers, protocol.schema().expendableComponents().stream()));
+        }
+        return next;
+    }
+
     /** Returns which of the stored components that a release lacks it has removed, and which a newer one has added. */
-    public ComponentHistory componentHistory(EntitySchema reader, Collection<TypeProtocol> release) {
+    public ComponentHistory componentHistory(TypeProtocol protocol) {
+        EntitySchema reader = protocol.schema();
         String name = reader.typeName();
         TypeContract type = types.get(name);
         if (type == null) {
@@ -250,11 +312,20 @@ public record ReleaseContract(
                 readerSchema(name).orElse(reader),
                 schemasIn(type.abortedLines().stream(), name),
                 joinedSchemas(name, hash -> true));
-        return ComponentHistory.of(reader, writers, isRollback(name, release), type.newerComponents());
+        return ComponentHistory.of(
+                reader,
+                writers,
+                type.newerComponents(),
+                compareProtobuf(protocol, protobufLines).unknown());
+    }
+
+    static ProtobufSchema.Differences compareProtobuf(TypeProtocol reader, Collection<String> writerLines) {
+        return new ProtobufSchema(reader.name(), reader.protobufLines())
+                .compareWith(new ProtobufSchema(reader.name(), writerLines));
     }
 
     /** Returns whether a release has served before the one that has given a type its current schema. */
-    public boolean isRollback(String typeName, Collection<TypeProtocol> release) {
+    private boolean isRollback(String typeName, Collection<TypeProtocol> release) {
         TypeContract type = types.get(typeName);
         return type != null && type.isRollbackTo(releaseChecksum(release));
     }
@@ -396,7 +467,9 @@ public record ReleaseContract(
         SortedMap<String, WorkflowStepHistory> nextSteps = new TreeMap<>(steps);
         SortedMap<String, TypeContract> next = new TreeMap<>(types);
         SortedSet<String> nextAbsent = new TreeSet<>(absentTypes);
+        SortedSet<String> nextProtobuf = new TreeSet<>(protobufLines);
         for (TypeProtocol protocol : persistentOnly(protocols)) {
+            nextProtobuf.addAll(protocol.protobufLines());
             if (!types.isEmpty() && !types.containsKey(protocol.name())) {
                 nextAbsent.add(protocol.name());
             }
@@ -412,7 +485,8 @@ public record ReleaseContract(
                 nextSteps.put(protocol.name(), before.withJoinedRelease(protocol.steps()));
             }
         }
-        return new ReleaseContract(next, nextSteps, nextAbsent, joinedReleases);
+        return new ReleaseContract(next, nextSteps, nextAbsent, joinedReleases, waivers, nextProtobuf)
+                .withDeclaredWaivers(protocols);
     }
 
     /** Adds the protocol lines of a joining release, unless it is the contract's own release. */
@@ -427,7 +501,7 @@ public record ReleaseContract(
             lines.add(CHECKED_LINE);
         }
         next.put(protocolHash, List.copyOf(lines));
-        return new ReleaseContract(types, steps, absentTypes, next);
+        return new ReleaseContract(types, steps, absentTypes, next, waivers, protobufLines);
     }
 
     /** Returns whether these protocols have exactly the persistent types and schemas of the contract's release. */
@@ -501,8 +575,7 @@ public record ReleaseContract(
         SortedMap<String, TypeContract> next = new TreeMap<>(types);
         for (TypeProtocol protocol : persistentOnly(protocols)) {
             List<String> lines = protocol.schema().lines();
-            SortedSet<String> newer = new TreeSet<>();
-            componentHistory(protocol.schema(), protocols).newer().forEach(component -> newer.add(component.name()));
+            SortedSet<String> newer = componentHistory(protocol).toRecord();
             next.compute(
                     protocol.name(),
                     (name, typeContract) -> (typeContract == null
@@ -519,7 +592,7 @@ public record ReleaseContract(
                                 name, (same, type) -> type.withAborted(schema.storedDataLines()))));
         SortedSet<String> nextAbsent = new TreeSet<>(next.keySet());
         nextAbsent.removeAll(schemasOf(protocols).keySet());
-        return new ReleaseContract(next, steps, nextAbsent, Collections.emptySortedMap());
+        return new ReleaseContract(next, steps, nextAbsent, Collections.emptySortedMap(), waivers, protobufLines);
     }
 
     private static List<TypeProtocol> persistentOnly(Collection<TypeProtocol> protocols) {
@@ -552,6 +625,8 @@ public record ReleaseContract(
      *   <li>{@code >} for the steps of a workflow
      *   <li>{@code -} for an absent type
      *   <li>{@code +} and a protocol hash for a line of a joined release
+     *   <li>{@code %} for a type and one of its waivers
+     *   <li>{@code &} for a line about Protobuf
      * </ul>
      */
     public List<String> toText() {
@@ -569,6 +644,8 @@ public record ReleaseContract(
             }
         }
         steps.forEach((name, names) -> text.add("> " + name + " " + names.toText()));
+        waivers.forEach((name, ofType) -> ofType.forEach(waiver -> text.add("% " + name + " " + waiver.toText())));
+        protobufLines.forEach(line -> text.add("& " + line));
         absentTypes.forEach(name -> text.add("- " + name));
         joinedReleases.forEach((hash, lines) -> lines.forEach(line -> text.add("+" + hash + " " + line)));
         return text;
@@ -595,6 +672,8 @@ public record ReleaseContract(
         SortedMap<String, WorkflowStepHistory> steps = new TreeMap<>();
         SortedSet<String> absentTypes = new TreeSet<>();
         SortedMap<String, List<String>> joinedReleases = new TreeMap<>();
+        SortedMap<String, List<Waiver>> waivers = new TreeMap<>();
+        SortedSet<String> protobufLines = new TreeSet<>();
         for (String line : text) {
             int space = line.indexOf(' ');
             String marker = line.substring(0, Math.max(0, space));
@@ -613,6 +692,12 @@ public record ReleaseContract(
             } else if (marker.equals("^")) {
                 releases.computeIfAbsent(typeName, name -> new ArrayList<>())
                         .add(rest.substring(typeName.length() + 1));
+            } else if (marker.equals("%")) {
+                Optional.ofNullable(Waiver.parse(rest.substring(typeName.length() + 1)))
+                        .ifPresent(waiver -> waivers.computeIfAbsent(typeName, name -> new ArrayList<>())
+                                .add(waiver));
+            } else if (marker.equals("&")) {
+                protobufLines.add(rest);
             } else if (marker.equals("-")) {
                 absentTypes.add(typeName);
             } else if (marker.startsWith("+")) {
@@ -645,7 +730,7 @@ public record ReleaseContract(
                         text.stream()
                                 .filter(line -> line.matches("(?s)/+ " + Pattern.quote(name) + " .*"))
                                 .toList())));
-        return new ReleaseContract(types, steps, absentTypes, joinedReleases);
+        return new ReleaseContract(types, steps, absentTypes, joinedReleases, waivers, protobufLines);
     }
 
     private static String releaseChecksum(Collection<TypeProtocol> protocols) {

@@ -9,6 +9,7 @@ import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.foundation.schema.Waiver;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -22,6 +23,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.slf4j.Logger;
@@ -53,6 +55,9 @@ public final class ReleaseManager {
     /** Until the members are known, every joined release may be one. */
     @GuardedBy("this")
     private boolean areMembersKnown;
+
+    @GuardedBy("this")
+    private boolean areWaiversStale;
 
     /** The risks that the caller of {@link #joinContract} rules out by searching the store. */
     private volatile List<DataRisk> searchedRisks = List.of();
@@ -106,10 +111,19 @@ public final class ReleaseManager {
      * Reads the contract without changing it.
      *
      * @return the contract, which is empty if this node has no persistent types; fails with
-     *     {@link UnreadableStoreException} if an entity type was probably renamed, or its {@link PlanOptionality} has changed
+     *     {@link UnreadableStoreException} if an entity type was probably renamed, its {@link PlanOptionality} has changed,
+     *     or it lacks a component without a declaration
      */
     public CompletionStage<ReleaseContract> readContract() {
-        return updateWithRetries(UnaryOperator.identity(), () -> false, MAX_RETRIES);
+        return updateWithRetries(this::requireClearChanges, () -> false, MAX_RETRIES);
+    }
+
+    private ReleaseContract requireClearChanges(ReleaseContract stored) {
+        List<String> changes = stored.findAmbiguousChanges(protocols());
+        if (!changes.isEmpty()) {
+            throw new UnreadableStoreException(changes);
+        }
+        return stored;
     }
 
     /**
@@ -127,7 +141,7 @@ public final class ReleaseManager {
         searchedRisks = List.copyOf(risks);
         return updateWithRetries(
                         stored -> {
-                            requireSearched(stored.findRisks(protocols()));
+                            requireSearched(requireClearChanges(stored).findRisks(protocols()));
                             return stored.withJoinedTypes(protocols()).withJoinedRelease(protocolHash, protocols());
                         },
                         () -> true,
@@ -165,24 +179,64 @@ public final class ReleaseManager {
      */
     synchronized boolean setMemberHashes(Set<String> hashes) {
         if (!hashes.equals(memberHashes) || !areMembersKnown) {
+            // A release that returns may have revoked waivers.
+            boolean mayBeRevoked = areMembersKnown && !memberHashes.containsAll(hashes);
+            areWaiversStale |= mayBeRevoked && !latestContract.waivers().isEmpty();
             areMembersKnown = true;
             memberHashes = Set.copyOf(hashes);
             updateOtherReleases(latestContract);
         }
-        return latestContract.joinedReleases().keySet().containsAll(hashes);
+        return !areWaiversStale && latestContract.joinedReleases().keySet().containsAll(hashes);
     }
 
-    /** Reads the protocols that other releases added to the contract before they joined. */
-    CompletionStage<Void> reloadJoinedReleases() {
-        return readContract().thenAccept(this::mergeJoinedReleases);
+    /** Reads the waivers, and the protocols that other releases added to the contract before they joined. */
+    synchronized CompletionStage<Void> reloadJoinedReleases() {
+        Set<String> hashesBefore = memberHashes;
+        return updateWithRetries(UnaryOperator.identity(), () -> false, MAX_RETRIES)
+                .thenAccept(stored -> mergeJoinedReleases(stored, hashesBefore));
     }
 
-    /** Merges only the joined releases, because the contract may have been settled while it was being read. */
-    private synchronized void mergeJoinedReleases(ReleaseContract stored) {
+    /** Merges nothing else, because the contract may have been settled while it was being read. */
+    private synchronized void mergeJoinedReleases(ReleaseContract stored, Set<String> hashesBefore) {
         SortedMap<String, List<String>> joined = new TreeMap<>(latestContract.joinedReleases());
         joined.putAll(stored.joinedReleases());
+        areWaiversStale =
+                !hashesBefore.containsAll(memberHashes) && !stored.waivers().isEmpty();
         updateOtherReleases(new ReleaseContract(
-                latestContract.types(), latestContract.steps(), latestContract.absentTypes(), joined));
+                latestContract.types(),
+                latestContract.steps(),
+                latestContract.absentTypes(),
+                joined,
+                stored.waivers(),
+                stored.protobufLines()));
+    }
+
+    /** Returns whether the waivers should be read again, because they have kept a value from being used since the last call. */
+    boolean takeRefusals() {
+        return protocols().stream()
+                        .filter(type ->
+                                rollouts.apply(type.name()).unreadValues().takeRefusal())
+                        .count()
+                > 0;
+    }
+
+    /**
+     * Lets this release ignore the values of all newer components of a type, until a release with one of them joins.
+     *
+     * @param entityId the entity whose values are given up, or {@link Waiver#ANY}
+     */
+    public CompletionStage<Void> giveUp(TypeProtocol type, String entityId) {
+        return updateWithRetries(
+                        stored -> stored.withWaivers(
+                                type.name(),
+                                Stream.concat(
+                                        stored.waiversOf(type.name()).stream(),
+                                        stored.componentHistory(type)
+                                                .allNewer()
+                                                .map(newer -> new Waiver(newer.name(), Waiver.ANY, entityId)))),
+                        () -> true,
+                        MAX_RETRIES)
+                .thenCompose(done -> reloadJoinedReleases());
     }
 
     private synchronized void updateOtherReleases(ReleaseContract contract) {
@@ -194,7 +248,10 @@ public final class ReleaseManager {
             RolloutGuard rollout = rollouts.apply(type.name());
             rollout.setOtherReleases(others);
             rollout.setHasOtherMembers(!memberHashes.isEmpty());
-            rollout.setComponentHistory(contract.componentHistory(type.schema(), protocols()));
+            rollout.unreadValues()
+                    .update(
+                            contract.componentHistory(type),
+                            areWaiversStale ? List.of() : contract.waiversOf(type.name()));
             rollout.narrowerReaders().update(type.schema(), contract.joinedSchemas(type.name(), readers::contains));
         }
     }

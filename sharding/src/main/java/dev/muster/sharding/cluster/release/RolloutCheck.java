@@ -4,8 +4,8 @@ import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.Incompatibility;
+import dev.muster.sharding.foundation.schema.ProtobufSchema;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
-import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.workflow.WorkflowType;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,6 +38,11 @@ public final class RolloutCheck {
             EntitySchema previous = previousSchemas.get(protocol.name());
             if (previous != null) {
                 PlanOptionality.findChange(previousLines, protocol).ifPresent(problems::add);
+                ProtobufSchema.Differences protobuf = ReleaseContract.compareProtobuf(protocol, previousLines);
+                problems.addAll(protobuf.conflicts());
+                protobuf.unknownInStored()
+                        .forEach(field -> problems.add(protocol.name() + ": the stored " + field.name() + " of "
+                                + field.recordName() + " is not read; to give up its values, " + field.dropRemedy()));
                 SchemaComparison previousToCurrent = new SchemaComparison(
                                 previous, protocol.schema(), protocol.explicitNames()::contains)
                         .skipRequests(WorkflowType.PLAN_COPIES);
@@ -91,12 +96,6 @@ public final class RolloutCheck {
                         .compareStoredData()
                         .forEach(incompatibility ->
                                 problems.add(protocol.name() + ": " + incompatibility.description()));
-                SchemaComparison.findOverlap(protocol.schema(), previous).unread().stream()
-                        .filter(component -> previous.isInElementOfState(component.recordName()))
-                        .map(component -> DataRisk.ofNewerComponent(protocol.name(), component)
-                                .incompatibility())
-                        .forEach(incompatibility ->
-                                problems.add(protocol.name() + ": " + incompatibility.description()));
                 if (deletesEvents.test(protocol.name())) {
                     findLostSnapshots(protocol, previous, true)
                             .forEach(loss -> problems.add(protocol.name() + DELETED_EVENTS + loss.description()));
@@ -104,43 +103,6 @@ public final class RolloutCheck {
             }
         }
         return List.copyOf(problems);
-    }
-
-    /** Returns one message for each component of a state or a plan that one of the releases lacks, and would carry through its writes. */
-    public static List<String> findCarriedComponents(
-            Collection<String> previousLines, Collection<TypeProtocol> protocols) {
-        SortedMap<String, EntitySchema> previousSchemas = EntitySchema.parse(previousLines);
-        Set<String> messages = new LinkedHashSet<>();
-        for (TypeProtocol protocol : protocols) {
-            EntitySchema previous = previousSchemas.get(protocol.name());
-            if (previous != null && protocol.isDurable()) {
-                String remedy = protocol.process() == null
-                        ? "give the state the next @Wire(version = ...), and keep the component out of the earlier version"
-                        : "leave the component empty until the previous release can no longer return";
-                findCarried(protocol, protocol.schema(), previous)
-                        .forEach(added ->
-                                messages.add(describeCarried(protocol, "the previous release", added, remedy)));
-                findCarried(protocol, previous, protocol.schema())
-                        .forEach(removed ->
-                                messages.add(describeCarried(protocol, "this release", removed, removed.dropRemedy())));
-            }
-        }
-        return List.copyOf(messages);
-    }
-
-    private static Stream<UnreadComponent> findCarried(
-            TypeProtocol protocol, EntitySchema writer, EntitySchema reader) {
-        return SchemaComparison.findOverlap(writer, reader).unread().stream()
-                .filter(component ->
-                        !reader.declaresDropOf(component) && !protocol.isBuiltInRecord(component.recordName()));
-    }
-
-    private static String describeCarried(
-            TypeProtocol protocol, String release, UnreadComponent component, String remedy) {
-        return protocol.name() + ": " + release + " lacks the component " + component.name() + " of "
-                + component.recordName()
-                + ", and carries its value through every write that looks like an edit; if a handler replaces"
-                + " that record with a similar one that must not get the value, " + remedy;
     }
 
     private static Stream<Incompatibility> findLostSnapshots(
@@ -151,7 +113,7 @@ public final class RolloutCheck {
         EntitySchema older = previous.withoutNamesakesOf(unchanged);
         EntitySchema newer = protocol.schema().withoutNamesakesOf(unchanged);
         return new SchemaComparison(isRollback ? newer : older, isRollback ? older : newer, name -> false)
-                .findRisksInSnapshots(isRollback).stream()
+                .findRisksInSnapshots().stream()
                         .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
                         .map(DataRisk::incompatibility);
     }

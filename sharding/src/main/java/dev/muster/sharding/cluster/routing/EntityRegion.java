@@ -12,6 +12,7 @@ import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.placement.TypePlacement;
+import dev.muster.sharding.cluster.placement.UnreadShards;
 import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.cluster.reference.TellReplyTo;
 import dev.muster.sharding.cluster.transport.StreamTransport;
@@ -120,6 +121,12 @@ public final class EntityRegion implements EntityGateway {
      * entities itself.
      */
     void start(ShardingSettings settings) {
+        UnreadShards unread = UnreadShards.of(node.system());
+        typeContext.rollout().unreadValues().setOnEntityStopped(entityId -> {
+            if (typeContext.rollout().hasOtherMembers()) {
+                unread.report(typeContext.typeName(), placement.shardOf(entityId, routers.size()));
+            }
+        });
         pekkoRegion.complete(PekkoSharding.start(
                 node,
                 typeContext.typeName(),

@@ -3,7 +3,9 @@ package dev.muster.sharding.cluster.routing;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.placement.StoreAccessReport;
+import dev.muster.sharding.cluster.placement.UnreadShardReport;
 import dev.muster.sharding.cluster.transport.StreamBatch;
 import dev.muster.sharding.cluster.transport.StreamCredit;
 import dev.muster.sharding.cluster.transport.StreamFrameCodec;
@@ -79,6 +81,8 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             return "C";
         } else if (message instanceof StoreAccessReport) {
             return "SA";
+        } else if (message instanceof UnreadShardReport) {
+            return "US";
         } else if (message instanceof ControlMessage control) {
             return ControlMessageCodec.manifest(control);
         }
@@ -111,6 +115,10 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             StreamFrameCodec.write(credit, out);
         } else if (message instanceof StoreAccessReport report) {
             WireFields.write(report.blockedTypes(), out);
+        } else if (message instanceof UnreadShardReport report) {
+            out.writeString(report.typeName())
+                    .writeVarint(report.shard().number())
+                    .writeString(report.release());
         } else if (message instanceof ControlMessage control) {
             ControlMessageCodec.write(control, out);
         } else {
@@ -181,6 +189,9 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             case "B" -> StreamFrameCodec.readBatch(in);
             case "C" -> StreamFrameCodec.readCredit(in);
             case "SA" -> new StoreAccessReport(WireFields.readNames(in));
+            case "US" ->
+                new UnreadShardReport(
+                        WireFields.readName(in), new ShardId(WireFields.readShard(in)), WireFields.readName(in));
             default -> ControlMessageCodec.read(in, manifest);
         };
     }

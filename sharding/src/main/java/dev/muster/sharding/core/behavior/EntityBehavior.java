@@ -281,14 +281,9 @@ public final class EntityBehavior {
     Object exposeState() {
         Object current = state();
         if (stateGuard != null && sideEffects.isHandlerRunning()) {
-            stateGuard.beforeUse(current, sideEffects.currentRequest());
+            stateGuard.beforeUse(current);
         }
         return current;
-    }
-
-    /** Returns whether a handler may have changed the state in place since the last write. */
-    public boolean hasUnstoredChanges() {
-        return stateGuard != null && stateGuard.hasUnstoredChanges();
     }
 
     /** Undoes what the latest handler has changed in place. If this throws, the entity must restart. */
@@ -584,7 +579,7 @@ public final class EntityBehavior {
         try {
             return runUserCode(() -> {
                         sideEffects.beginReply();
-                        BehaviorOutput replyOutput = requirePendingWrite().computeReply();
+                        BehaviorOutput replyOutput = computeReply(requirePendingWrite());
                         pendingWrite = requirePendingWrite().withPrecomputedReply(replyOutput);
                         return List.of(replyOutput);
                     })
@@ -642,7 +637,7 @@ public final class EntityBehavior {
         pendingWrite = null;
         List<BehaviorOutput> outputs = runUserCode(() -> {
             sideEffects.beginReply();
-            return List.of(write.computeReply());
+            return List.of(computeReply(write));
         });
         sideEffects.forgetHeldEffects();
         if (!write.sideEffects().isEmpty()) {
@@ -669,7 +664,7 @@ public final class EntityBehavior {
         List<BehaviorOutput> failures = new ArrayList<>();
         for (Consumer<? super Object> action : write.actions()) {
             runUserCode(() -> {
-                        action.accept(write.state());
+                        runAction(action, write.state());
                         return List.of();
                     })
                     .forEach(output -> (output instanceof BehaviorOutput.Fail ? failures : outputs).add(output));
@@ -677,6 +672,25 @@ public final class EntityBehavior {
         outputs.add(write.reply());
         outputs.addAll(failures);
         return outputs;
+    }
+
+    private BehaviorOutput computeReply(PendingWrite write) {
+        Function<Object, ?> function = write.replyFunction();
+        return stateGuard == null || function == null || write.precomputedReply() != null
+                ? write.computeReply()
+                : BehaviorOutput.ofReply(stateGuard.runAfterWrite(
+                        write.nextState(), sideEffects.currentRequest(), () -> function.apply(write.nextState())));
+    }
+
+    private void runAction(Consumer<? super Object> action, Object committed) {
+        if (stateGuard == null) {
+            action.accept(committed);
+        } else {
+            stateGuard.runAfterWrite(committed, null, () -> {
+                action.accept(committed);
+                return null;
+            });
+        }
     }
 
     private PendingWrite requirePendingWrite() {
@@ -826,20 +840,16 @@ public final class EntityBehavior {
 
     @SuppressWarnings(
             "unchecked") // only persist(V...), save(S) and forget() of an entity with state S create these effects
-    private List<BehaviorOutput> interpret(Effect<?> effect) {
-        if (stateGuard != null
-                && (effect instanceof Effect.Reply<?>
-                        || effect instanceof Effect.Done
-                        || effect instanceof Effect.Later<?>
-                        || (effect instanceof Effect.Write<?, ?> write
-                                && write.events().isEmpty()))) {
-            stateGuard.keepChanges(state());
+    private List<BehaviorOutput> interpret(Effect<?> returned) {
+        Effect<?> effect = returned;
+        if (stateGuard != null && !(effect instanceof Effect.Save<?, ?> || effect instanceof Effect.Forget<?, ?>)) {
+            effect = stateGuard.detach(returned, sideEffects.currentRequest());
+            undoChanges();
         }
         if (effect instanceof Effect.Reply<?> reply) {
             return List.of(BehaviorOutput.ofReply(reply.value()));
         }
         if (effect instanceof Effect.Reject<?> reject) {
-            undoChanges();
             return List.of(new BehaviorOutput.Reject(
                     reject.code(), Objects.requireNonNullElse(reject.reason(), "no reason was given")));
         }
@@ -870,7 +880,7 @@ public final class EntityBehavior {
         if (write.events().isEmpty()
                 && sideEffects.attachedEntries().isEmpty()
                 && next.afterCommitActions().isEmpty()) {
-            return List.of(next.computeReply());
+            return List.of(computeReply(next));
         }
         pendingWrite = next;
         return List.of(

@@ -44,9 +44,6 @@ public interface EntityEnvironment {
     /** Reports that an entity cannot start because this release cannot decode its stored state. */
     default void onStateUnreadable(TypeProtocol protocol, EntityName entity, Cbor state, String reason) {}
 
-    /** Reports that a change of a stored state was refused, because it would lose a value of a newer release. */
-    default void onChangeRefused(TypeProtocol protocol, EntityName entity, Cbor state, String reason) {}
-
     /** Reports that an entity whose stored data was unreadable has started. */
     default void onReadableAgain(EntityName entity) {}
 

@@ -241,9 +241,9 @@ public final class HandlerRegistry {
         return findTaggedHandler(tag) != null || selectRejectionHandler(message) != null;
     }
 
-    /** Returns whether an {@code onReply} handler gets the reply to an outbox message. */
+    /** Returns whether an {@code onReply} handler or a workflow gets the reply to an outbox message. */
     public boolean hasReplyHandler(String tag, Object message) {
-        return findTaggedHandler(tag) == null && selectReplyHandler(message) != null;
+        return findTaggedHandler(tag) != null || selectReplyHandler(message) != null;
     }
 
     private @Nullable BiFunction<Object, @Nullable Object, Effect<?>> selectReplyHandler(Object message) {

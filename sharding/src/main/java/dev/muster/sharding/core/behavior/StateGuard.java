@@ -1,84 +1,92 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.sharding.Effect;
 import dev.muster.sharding.foundation.codec.StateMemento;
-import java.util.HashSet;
-import java.util.Set;
+import dev.muster.sharding.foundation.codec.TypeProtocol;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Undoes what the latest handler has changed in place in a mutable state. Not thread safe.
- *
- * <p>The time for a query or an event must not grow with the state, so their mementos are bounded. If a request to a
- * durable entity turns out not to be a query, its stored encoding covers the rest.
+ * Undoes what an entity's code has changed in place in a mutable state, unless it saves that state. The state in memory
+ * is thus what a restart would read. A reply or an event may share objects with the state, so it is copied first. Not
+ * thread safe.
  */
 public final class StateGuard {
-    private final boolean isEventSourced;
+    private final TypeProtocol protocol;
     private final Supplier<Object> committedState;
 
-    /** The request classes that have last replied without a change. They are tracked only for a large state. */
-    private Set<@Nullable Class<?>> queries = Set.of();
-
-    private @Nullable Class<?> request;
-    private boolean hasUnstoredChanges;
-    private boolean mayHaveUnseenChanges;
-
-    /** Null unless a handler has read the state, and its result can still be discarded. */
+    /** Null unless a handler has read the state, and its changes can still be undone. */
     private @Nullable StateMemento memento;
 
-    /** Creates a guard. {@code committedState} returns the current object if that is unchanged, and may throw. */
-    public StateGuard(boolean isEventSourced, Supplier<Object> committedState) {
-        this.isEventSourced = isEventSourced;
+    /** Creates a guard. {@code committedState} decodes the stored state of a durable entity, and may throw. */
+    public StateGuard(TypeProtocol protocol, Supplier<Object> committedState) {
+        this.protocol = protocol;
         this.committedState = committedState;
     }
 
-    void beforeUse(Object state, @Nullable Class<?> requestClass) {
+    void beforeUse(Object state) {
         if (memento == null) {
-            request = requestClass;
-            memento = StateMemento.of(state, isEventSourced || isQuery());
+            memento = StateMemento.of(state);
         }
     }
 
-    private boolean isQuery() {
-        return !hasUnstoredChanges && !queries.isEmpty() && queries.contains(request);
+    /** Returns an effect that {@link #undo} does not change. */
+    Effect<?> detach(Effect<?> effect, @Nullable Class<?> request) {
+        if (memento == null || !memento.hasChanged()) {
+            memento = null;
+        } else if (effect instanceof Effect.Reply<?> reply) {
+            return new Effect.Reply<>(copyReply(request, reply.value()));
+        } else if (effect instanceof Effect.Write<?, ?> write) {
+            return detachEvents(write);
+        }
+        return effect;
     }
 
-    boolean hasUnstoredChanges() {
-        return hasUnstoredChanges || mayHaveUnseenChanges;
+    private <S, R> Effect<R> detachEvents(Effect.Write<S, R> write) {
+        return new Effect.Write<>(protocol.detachFromState(write.events()), write.reply());
     }
 
-    /** Is called when a handler has succeeded without a write. */
-    @SuppressWarnings("ReferenceEquality") // An unchanged state keeps its identity.
-    void keepChanges(Object state) {
-        StateMemento before = memento;
-        memento = null;
-        if (before == null || isEventSourced) {
-            return;
-        }
-        mayHaveUnseenChanges |= before.isPartial();
-        hasUnstoredChanges |= before.hasChanged();
-        if (before.isLarge() && !before.hasStructure() && !hasUnstoredChanges && !isQuery()) {
-            hasUnstoredChanges = committedState.get() != state; // The encoding lacks what onActivate has prepared.
-            queries = new HashSet<>(queries);
-            queries.add(request);
-        }
+    private @Nullable Object copyReply(@Nullable Class<?> request, @Nullable Object reply) {
+        return request == null || reply == null || protocol.hasImmutableReply(request)
+                ? reply
+                : protocol.decodeReply(request, protocol.encodeReply(request, reply))
+                        .valueEvenIfPartial();
     }
 
     /** Returns the state from before the handler, which is normally the same object. */
     Object undo(Object state) {
         StateMemento before = memento;
         memento = null;
-        return before == null || (before.restore() && (isEventSourced || !before.isPartial()))
-                ? state
-                : committedState.get();
+        if (before == null || before.restore()) {
+            return state;
+        } else if (protocol.isDurable()) {
+            return committedState.get();
+        }
+        throw cannotUndo();
+    }
+
+    /** Runs a function of {@code thenReply} or {@code thenRun}, whose changes no write would store. */
+    @Nullable
+    Object runAfterWrite(Object state, @Nullable Class<?> request, Supplier<@Nullable Object> function) {
+        StateMemento before = StateMemento.of(state);
+        Object reply = function.get();
+        if (!before.hasChanged()) {
+            return reply;
+        }
+        Object copy = copyReply(request, reply);
+        if (!before.restore()) {
+            throw cannotUndo();
+        }
+        return copy;
+    }
+
+    private IllegalStateException cannotUndo() {
+        return new IllegalStateException(
+                protocol.name() + " has changed its state in place outside apply or save(...), and has to"
+                        + " restart, because Muster cannot undo a change in a converted class");
     }
 
     void onStateReplaced() {
-        if (memento != null && isQuery()) {
-            queries.remove(request);
-        }
-        hasUnstoredChanges = false;
-        mayHaveUnseenChanges = false;
         memento = null;
     }
 }

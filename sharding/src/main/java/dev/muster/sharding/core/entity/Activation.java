@@ -22,6 +22,7 @@ import dev.muster.sharding.core.lifecycle.Phase;
 import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
+import dev.muster.sharding.core.storage.UnreadableData;
 import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ReplyTo;
@@ -246,7 +247,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         if (lifecycle().phase() != Phase.WRITING || !turns().tryKeepWrite(cause)) {
             return false;
         }
-        getOrCreateWaitingTells().onStoreFailed();
+        getOrCreateWaitingTells().onStopped(RequestObstacle.STORE_FAILED);
         getOrCreateQueue().stash().removeIf(delivery -> {
             boolean isRefused = !letsWait(RequestObstacle.STORE_FAILED, delivery);
             if (isRefused) {
@@ -357,6 +358,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case CREATE_INSTANCE -> createInstance(subject);
             case RECOVER -> recover(subject);
             case FINISH_RECOVERY -> {
+                entities().restartTracker().setUnreadReason(entityId(), null);
                 resolveFailedWrite(storage.fencedVersion());
                 perform(lifecycle().onRecovered(requireInstance().finishRecovery(), storage.isErased(), conditions));
             }
@@ -369,12 +371,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case RUN_ON_ACTIVATE -> runOnActivate();
             case PREPARE_FOR_QUERIES -> prepareForQueries(inputOf(subject));
             case END_DORMANCY -> endDormancy();
-            case FAIL_START ->
-                failStart(
-                        causeOf(subject),
-                        storage.unreadableData() == null
-                                ? RequestObstacle.STORE_FAILED
-                                : RequestObstacle.ENTITY_BROKEN);
+            case FAIL_START -> failRecovery(causeOf(subject));
             case FAIL_START_WITHOUT_LEASE -> tell(new NoLease(requireInstance()));
 
             case RUN_DUE_WORK -> requireInstance().submit(StoredWork.DUE);
@@ -579,7 +576,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             return false;
         }
         new RequestInput(delivery).awaitRestart(this);
-        getOrCreateWaitingTells().onStoreFailed();
+        getOrCreateWaitingTells().onStopped(obstacle);
         return true;
     }
 
@@ -679,6 +676,17 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         failStart(cause, mayRecover ? RequestObstacle.STORE_FAILED : RequestObstacle.ENTITY_BROKEN, true);
     }
 
+    private void failRecovery(Throwable cause) {
+        UnreadableData data = storage.unreadableData();
+        if (data != null && data.isFromNewerRelease()) {
+            entities().restartTracker().setUnreadReason(entityId(), data.reason());
+            entities().typeContext().rollout().unreadValues().reportStopped(entityId());
+            failStart(cause, RequestObstacle.ROLLOUT);
+        } else {
+            failStart(cause, data == null ? RequestObstacle.STORE_FAILED : RequestObstacle.ENTITY_BROKEN);
+        }
+    }
+
     private void failStart(Throwable cause, RequestObstacle obstacle) {
         failStart(cause, obstacle, obstacle == RequestObstacle.ENTITY_BROKEN);
     }
@@ -690,6 +698,8 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 && (hasTellsAwaitingStore()
                         || (lastFailedOnStore() && platform().storeOutage().isRecent()))) {
             LOG.debug("{} still cannot start: [{}]", label(), cause.toString());
+        } else if (obstacle == RequestObstacle.ROLLOUT) {
+            entities().rejector().logUnreadData(label(), cause);
         } else if (isOnFailureStreak || cause instanceof NotOwner) {
             LOG.warn("{} could not start: [{}]", label(), cause.toString());
         } else { // Log the stack trace only for the first failure of a streak.

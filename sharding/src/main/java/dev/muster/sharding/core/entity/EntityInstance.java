@@ -58,7 +58,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         behavior.setFeatures(this);
         TypeProtocol protocol = typeContext().protocol();
         if (protocol.hasMutableState() && protocol.process() == null) { // A process gives its steps copies.
-            behavior.setStateGuard(new StateGuard(protocol.isEventSourced(), () -> storage.committedState(this)));
+            behavior.setStateGuard(new StateGuard(protocol, () -> storage.committedState(this)));
         }
         UpdateLog topicLog = behavior.topicLog();
         if (topicLog != null) {

@@ -96,6 +96,8 @@ public final class RequestAdmission {
         }
         if (delivery.key() instanceof WatchKey key) {
             instance.submit(new Poll(delivery, key, request));
+        } else if (tryPostponeForNewerField(delivery, instance.mailbox())) {
+            return;
         } else if (delivery.isFromCaller()) { // The check comes first, so that a refused caller gets no stored reply.
             if ((delivery.purpose().equals(RequestDelivery.Purpose.SUPERVISION)
                             || passesCheck(delivery, request, instance))
@@ -293,6 +295,22 @@ public final class RequestAdmission {
                     delivery.label() + " failed to decode the request: " + RequestRejector.describeFailure(thrown));
         }
         return null;
+    }
+
+    private boolean tryPostponeForNewerField(RequestDelivery delivery, EntityMailbox mailbox) {
+        try {
+            typeContext
+                    .rollout()
+                    .unreadValues()
+                    .requireKnownFields(typeContext.protocol(), delivery.entityId(), delivery.request());
+            return false;
+        } catch (ReleaseMismatchException unknown) {
+            mailbox.postponeForRollout(delivery, unknown, true);
+            return true;
+        } catch (UnserializableMessage unencodable) {
+            rejectUndecodable(delivery, RequestRejector.describeFailure(unencodable));
+            return true;
+        }
     }
 
     private void rejectUndecodable(RequestDelivery delivery, String text) {

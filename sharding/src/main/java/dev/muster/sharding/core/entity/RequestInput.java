@@ -2,6 +2,8 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.lifecycle.Input;
+import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.codec.UnreadValues;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
@@ -165,11 +167,36 @@ final class RequestInput extends Mailbox.MessageNode {
                 }
             }
             case LEASE_LOST -> mailbox.holdOrRefuse(delivery);
-            case START_FAILED -> rejector.rejectStartFailed(delivery, Objects.requireNonNull(cause));
+            case START_FAILED -> {
+                if (!UnreadValues.isRefusal(Objects.requireNonNull(cause)) || !tryRefuseAsUnread(mailbox)) {
+                    rejector.rejectStartFailed(delivery, cause);
+                }
+            }
         }
     }
 
+    /** Returns false unless the entity's data needs a newer release. A tell then waits for that release. */
+    private boolean tryRefuseAsUnread(EntityMailbox mailbox) {
+        LocalEntities entities = mailbox.entities();
+        String reason = entities.restartTracker().unreadReason(mailbox.entityId());
+        if (reason == null) {
+            return false;
+        }
+        RolloutGuard rollout = entities.typeContext().rollout();
+        rollout.unreadValues().reportStopped(mailbox.entityId());
+        if (mailbox.letsWait(RequestObstacle.ROLLOUT, delivery)) {
+            awaitRestart(mailbox);
+            mailbox.getOrCreateWaitingTells().onStopped(RequestObstacle.ROLLOUT);
+        } else {
+            entities.rejector().rejectUnread(delivery, reason, rollout.hasOtherMembers());
+        }
+        return true;
+    }
+
     private void refuseDuringBackoff(EntityMailbox mailbox) {
+        if (tryRefuseAsUnread(mailbox)) {
+            return;
+        }
         LocalEntities entities = mailbox.entities();
         boolean mayRecover = mailbox.hasTellsAwaitingStore()
                 || entities.restartTracker().failureStreak(mailbox.entityId()).keepsTells();

@@ -34,6 +34,7 @@ public final class RequestRejector {
     private final AtomicLong nextDropLogNanos;
     private final AtomicLong nextWaitLogNanos;
     private final AtomicLong nextRefusalLogNanos;
+    private final AtomicLong nextUnreadLogNanos;
     private final LogQuota rejectionLog = new LogQuota();
 
     RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform) {
@@ -41,6 +42,7 @@ public final class RequestRejector {
         this.nextDropLogNanos = new AtomicLong(platform.nanoTime());
         this.nextWaitLogNanos = new AtomicLong(platform.nanoTime());
         this.nextRefusalLogNanos = new AtomicLong(platform.nanoTime());
+        this.nextUnreadLogNanos = new AtomicLong(platform.nanoTime());
         this.counters = counters;
         this.restartTracker = restartTracker;
     }
@@ -64,6 +66,26 @@ public final class RequestRejector {
                     text);
         }
         return text + "; probably a new release is being rolled out";
+    }
+
+    /** Rejects a request to an entity whose data needs a newer release. If one may be running, the sender retries. */
+    void rejectUnread(RequestDelivery delivery, String reason, boolean mayMove) {
+        if (mayMove && !delivery.isTell()) {
+            delivery.replyTo()
+                    .requestRetry(delivery, delivery.label() + " has to move to another node, because " + reason);
+        } else {
+            counters.undeliveredRequests.increment();
+            reject(delivery, ReplyStatus.ENTITY_FAILED, "could not start, because " + reason + "; nothing was done");
+        }
+    }
+
+    void logUnreadData(String label, Throwable cause) {
+        if (isLogDue(nextUnreadLogNanos)) {
+            LOG.warn(
+                    "{} does not run on this release, and moves if a member has another (logged at most once a minute for each type): [{}]",
+                    label,
+                    cause.getMessage());
+        }
     }
 
     void logPostponedTell(RequestDelivery tell, RuntimeException reason) {

@@ -4,6 +4,7 @@ import dev.muster.sharding.RestartBackoff;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the recent failures of the entities of one type on this node, to compute their restart backoff. The records
@@ -17,6 +18,10 @@ public final class RestartTracker {
 
     private final RestartBackoff backoff;
     private final Map<String, FailureStreak> streaks = new ConcurrentHashMap<>();
+
+    /** Why the last start has failed, for those of the entities whose data needs a newer release. */
+    private final Map<String, String> unreadReasons = new ConcurrentHashMap<>();
+
     private final AtomicInteger failuresSinceCleanup = new AtomicInteger();
 
     RestartTracker(RestartBackoff backoff) {
@@ -33,6 +38,7 @@ public final class RestartTracker {
         if (failuresSinceCleanup.incrementAndGet() >= Math.max(MIN_FAILURES_BETWEEN_CLEANUPS, streaks.size())) {
             failuresSinceCleanup.set(0);
             streaks.values().removeIf(streak -> streak.isExpired(backoff, nowNanos));
+            unreadReasons.keySet().retainAll(streaks.keySet());
         }
         if (streaks.size() >= MAX_TRACKED_ENTITIES && !streaks.containsKey(entityId)) {
             return FailureStreak.NONE.withFailure(backoff, nowNanos);
@@ -46,6 +52,21 @@ public final class RestartTracker {
     /** Clears an entity's failures after it has handled an input successfully. */
     public void reset(String entityId) {
         streaks.remove(entityId);
+        setUnreadReason(entityId, null);
+    }
+
+    void setUnreadReason(String entityId, @Nullable String reason) {
+        if (reason != null) {
+            unreadReasons.put(entityId, reason);
+        } else if (!unreadReasons.isEmpty()) {
+            unreadReasons.remove(entityId);
+        }
+    }
+
+    /** Returns null unless the entity's last start has failed because its data needs a newer release. */
+    @Nullable
+    String unreadReason(String entityId) {
+        return unreadReasons.get(entityId);
     }
 
     /** Returns the error text for a request that arrives during an entity's backoff. */

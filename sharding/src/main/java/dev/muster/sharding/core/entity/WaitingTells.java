@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>Without a lease, they are <em>held</em> here, and asks are refused.
  *   <li>During a rollout, they are held here too, and only requests that write nothing pass them. The same goes for an
  *       erasure that waits for a consumer, which may outlast the rollout.
- *   <li>After a failure of the store, they stay in the {@link Stash}, and the lifecycle restarts the entity for them. This
- *       class only accounts for them, until a write has succeeded.
+ *   <li>After a failure of the store, or if only a newer release can read the entity's data, they stay in the
+ *       {@link Stash}, and the lifecycle restarts the entity for them. This class only accounts for them,
+ *       until a write has succeeded.
  * </ul>
  *
  * <p>A plain ask that waits for a rollout or for those tells is held among them until its timeout, because later requests
@@ -116,10 +117,11 @@ final class WaitingTells {
         return countsStash() && reason == RequestObstacle.STORE_FAILED;
     }
 
-    void onStoreFailed() {
+    /** Accounts for the stashed tells of an entity that has stopped. */
+    void onStopped(RequestObstacle obstacle) {
         failAsksWithoutTells();
         if (held.isEmpty()) {
-            reason = RequestObstacle.STORE_FAILED;
+            reason = obstacle == RequestObstacle.ROLLOUT ? obstacle : RequestObstacle.STORE_FAILED;
             countsStash = true;
         }
     }

@@ -105,6 +105,10 @@ final class ReminderSchedule {
         DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(due);
         if (deferred == null) {
             Object request = typeContext.protocol().decodeRequest(due.request());
+            typeContext
+                    .rollout()
+                    .unreadValues()
+                    .requireKnownFields(typeContext.protocol(), behavior.id(), due.request());
             return turn.runHandler(
                     request.getClass(), due.trace(), due.context(), () -> behavior.receiveWithoutCaller(request));
         }

@@ -17,6 +17,7 @@ import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.core.outbox.MessageRelay.SendOutcome;
 import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.UnreadValues;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.FailureCodec;
@@ -112,7 +113,7 @@ final class ReplyTurn extends Turn {
     /**
      * Runs the handler for a reply, and returns null if there is none.
      *
-     * @throws ReleaseMismatchException if the handler would miss a value that a member's release reads
+     * @throws ReleaseMismatchException if the handler would miss a value that a newer release has stored
      */
     static @Nullable List<BehaviorOutput> receiveReply(
             EntityInstance instance, OutgoingMessage message, Object request, @Nullable Object reply) {
@@ -123,8 +124,12 @@ final class ReplyTurn extends Turn {
                         .orElse(null)
                 : null;
         if (newer != null && instance.behavior().handlers().hasReplyHandler(message.tag(), request)) {
-            throw new ReleaseMismatchException("the reply has a value in the component " + newer.name() + " of "
-                    + newer.recordName() + ", which only the release that is being rolled out reads");
+            instance.typeContext()
+                    .rollout()
+                    .unreadValues()
+                    .reportStopped(instance.behavior().id());
+            throw new ReleaseMismatchException(
+                    "in the reply, " + UnreadValues.refusalOf(newer).getMessage());
         }
         return instance.behavior().receiveReply(message.tag(), request, valueOf(reply));
     }

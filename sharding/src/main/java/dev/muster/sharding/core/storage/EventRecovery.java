@@ -7,7 +7,6 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.journal.UnloadableSnapshot;
 import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
 import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
@@ -88,7 +87,7 @@ final class EventRecovery implements PagedReplay.Listener {
         this.type = storage.type();
         this.instance = instance;
         this.initialState = instance.behavior().state();
-        this.replay = new StateReplay(type.protocol(), plan, instance.behavior());
+        this.replay = new StateReplay(type, plan, instance.behavior());
         this.restartTask = () -> storage.runLater(this::start);
     }
 
@@ -165,6 +164,7 @@ final class EventRecovery implements PagedReplay.Listener {
                         ? SnapshotSlot.FIRST
                         : SnapshotSlot.SECOND;
                 candidates.add(type.evaluateSnapshot(
+                        storage.entity().entityId(),
                         slot,
                         snapshot,
                         unreadable -> LOG.warn(
@@ -177,7 +177,7 @@ final class EventRecovery implements PagedReplay.Listener {
     }
 
     private void startReplay() {
-        replay = new StateReplay(type.protocol(), plan, instance.behavior());
+        replay = new StateReplay(type, plan, instance.behavior());
         Candidate start = plan.startSnapshot();
         if (start != null && start.state() != null) {
             instance.restoreDeliveryState(EventCounter.removeCheckpointsFrom(start.deliveryState()));
@@ -208,10 +208,7 @@ final class EventRecovery implements PagedReplay.Listener {
     private void apply(Envelope stored, long sequenceNr) {
         ThreadProgress.beginInput(storage.entity());
         try {
-            Decoded event = replay.apply(stored, sequenceNr);
-            if (event != null) {
-                storage.snapshots().onReplayed(event);
-            } else if (stored instanceof StoredDeliveryState deliveryState) {
+            if (!replay.apply(stored, sequenceNr) && stored instanceof StoredDeliveryState deliveryState) {
                 instance.restoreDeliveryState(deliveryState.part());
             }
         } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared.

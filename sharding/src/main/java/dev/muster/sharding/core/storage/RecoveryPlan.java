@@ -33,7 +33,7 @@ record RecoveryPlan(
      *
      * @param state the state, converted to the current schema; null if the snapshot is unusable
      * @param deliveryState the delivery state stored with it
-     * @param coverage whether the state has everything that was stored up to its sequence number
+     * @param isPartial see {@link dev.muster.sharding.foundation.codec.SnapshotSchema#isPartial}
      */
     record Candidate(
             SnapshotSlot slot,
@@ -41,16 +41,7 @@ record RecoveryPlan(
             Usability usability,
             @Nullable Object state,
             DeliveryRecord deliveryState,
-            Coverage coverage) {}
-
-    /** How much of the entity's data the state from a snapshot has. */
-    enum Coverage {
-        WHOLE,
-        /** The snapshot is whole, but this release lacks some of its components. */
-        PARTLY_READ,
-        /** The snapshot was computed without the components of a newer release. */
-        PARTIAL
-    }
+            boolean isPartial) {}
 
     /**
      * Chooses among the snapshots that were found.
@@ -98,8 +89,8 @@ record RecoveryPlan(
 
     private static long newestSequenceNrIn(List<Candidate> candidates, SnapshotSlot slot) {
         Candidate newest = newest(candidates, candidate -> candidate.slot() == slot);
-        // A partial snapshot is replaced first, because only one release can use it.
-        return newest == null || newest.coverage() == Coverage.PARTIAL ? 0 : newest.sequenceNr();
+        // A partial snapshot is replaced first, because no release of this version can use it.
+        return newest == null || newest.isPartial() ? 0 : newest.sequenceNr();
     }
 
     private static @Nullable Candidate newest(List<Candidate> candidates, Predicate<Candidate> condition) {

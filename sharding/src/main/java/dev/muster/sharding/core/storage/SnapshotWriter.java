@@ -4,8 +4,6 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
-import dev.muster.sharding.core.storage.RecoveryPlan.Coverage;
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.Envelope;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
@@ -20,13 +18,7 @@ import org.apache.pekko.persistence.SnapshotMetadata;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/**
- * Saves an entity's snapshots, and deletes the snapshots and events that they replace. Not thread safe.
- *
- * <p>A state is <em>partial</em> if recovery has ignored a value that another release needs. Its snapshots are marked,
- * so that only this release uses them, and they replace nothing that the other release needs to compute the whole
- * state.
- */
+/** Saves an entity's snapshots, and deletes the snapshots and events that they replace. Not thread safe. */
 final class SnapshotWriter {
     private static final Logger LOG = OneLineLogger.of(SnapshotWriter.class);
 
@@ -52,11 +44,6 @@ final class SnapshotWriter {
     private long deletedUpTo;
 
     private long erasedAtNr;
-
-    private boolean hasIgnoredValues;
-
-    /** The slot in which a partial snapshot does not replace the whole one that recovery has started from. */
-    private SnapshotSlot partialSlot = SnapshotSlot.FIRST;
 
     /** The slots that hold a whole snapshot. */
     private final Set<SnapshotSlot> wholeSlots = EnumSet.noneOf(SnapshotSlot.class);
@@ -91,37 +78,6 @@ final class SnapshotWriter {
         lastSnapshot = null;
         deferredDeletion = null;
         sinceSnapshot.reset();
-        hasIgnoredValues = false;
-        partialSlot = start == null
-                ? slot
-                : start.coverage() == Coverage.PARTIAL
-                        ? start.slot()
-                        : start.slot().other();
-        if (start != null && start.coverage() != Coverage.WHOLE) {
-            markPartial(start.coverage() == Coverage.PARTLY_READ ? "a component of its snapshot" : null);
-        }
-    }
-
-    /** Notes an event that recovery has applied. */
-    void onReplayed(Decoded event) {
-        if (!hasIgnoredValues) {
-            storage.type()
-                    .rollout()
-                    .findIgnoredInEvent(storage.type().protocol(), event)
-                    .ifPresent(
-                            ignored -> markPartial("the component " + ignored.name() + " of " + ignored.recordName()));
-        }
-    }
-
-    private void markPartial(@Nullable String ignored) {
-        hasIgnoredValues = true;
-        slot = partialSlot;
-        if (ignored != null && !storage.type().rollout().isInProgress()) {
-            LOG.warn(
-                    "[{}] ignores {}, which another release has stored, and keeps all events for that release. Deploy it again, or declare the component as dropped with @Wire",
-                    label(),
-                    ignored);
-        }
     }
 
     /**
@@ -136,7 +92,6 @@ final class SnapshotWriter {
         eventCounter = new EventCounter(keptEvents(), sequenceNr);
         erasedAtNr = sequenceNr;
         wholeSlots.clear();
-        hasIgnoredValues = false;
         sinceSnapshot.reset();
     }
 
@@ -184,13 +139,10 @@ final class SnapshotWriter {
         }
         long deletableTo = counter().deletableUpTo();
         SnapshotSchema schema = storage.type().protocol().snapshotSchema();
-        SnapshotMetadata metadata = new SnapshotMetadata(idOf(slot), sequenceNr, 0)
-                .withMetadata(isPartial() ? schema.partialFingerprint() : schema.fingerprint());
+        SnapshotMetadata metadata = new SnapshotMetadata(idOf(slot), sequenceNr, 0).withMetadata(schema.fingerprint());
         lastSnapshot = metadata;
         isOwnSlot = true;
-        if (!isPartial()) {
-            wholeSlots.add(slot);
-        }
+        wholeSlots.add(slot);
         storage.whenComplete(
                 storage.session().saveSnapshot(metadata, snapshot),
                 saved -> onSaved(metadata, deletableTo),
@@ -307,7 +259,7 @@ final class SnapshotWriter {
      */
     private boolean mustKeepSnapshot() {
         RolloutGuard rollout = storage.type().rollout();
-        boolean mayReplaceIt = (rollout.isInProgress() && wholeSlots.contains(slot) && (hasIgnoredValues || !isOwnSlot))
+        boolean mayReplaceIt = (rollout.isInProgress() && wholeSlots.contains(slot) && !isOwnSlot)
                 || (slot == SnapshotSlot.FIRST && rollout.narrowerReaders().mayLoseSnapshots());
         return mayReplaceIt
                 && (keptEvents() < Long.MAX_VALUE || rollout.narrowerReaders().hasDeletedEvents());
@@ -319,12 +271,7 @@ final class SnapshotWriter {
 
     /** Returns whether another release may need the events, or the snapshots in the other slot. */
     private boolean isNeededByOtherRelease() {
-        return isPartial() || storage.type().rollout().isInProgress();
-    }
-
-    /** The state becomes whole once no release that reads the ignored values can return. */
-    private boolean isPartial() {
-        return hasIgnoredValues && storage.type().rollout().mayHaveUnknownComponents();
+        return storage.type().rollout().isInProgress();
     }
 
     private String idOf(SnapshotSlot snapshotSlot) {

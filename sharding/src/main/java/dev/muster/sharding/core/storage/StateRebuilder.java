@@ -62,7 +62,7 @@ public final class StateRebuilder {
         this.plan = plan;
         this.behavior = behaviorFactory.get();
         this.behaviorFactory = behaviorFactory;
-        this.replay = new StateReplay(type.protocol(), plan, behavior);
+        this.replay = new StateReplay(type, plan, behavior);
         this.isEmpty = plan.startSnapshot() == null;
         this.snapshotNr = plan.replayAfterNr();
     }
@@ -158,7 +158,7 @@ public final class StateRebuilder {
             if (!(stored.payload() instanceof Envelope entry)) {
                 throw UnreadableData.foreignDataFailure("it", stored.payload());
             }
-            hasEvents |= replay.apply(entry, stored.sequenceNr()) != null;
+            hasEvents |= replay.apply(entry, stored.sequenceNr());
             isEmpty = false;
         } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared
             failure = "event " + stored.sequenceNr() + " cannot be applied: " + thrown;
@@ -192,7 +192,8 @@ public final class StateRebuilder {
         for (SnapshotSlot slot : SnapshotSlot.values()) {
             snapshots
                     .apply(slot.snapshotIdOf(type.protocol().name(), entityId))
-                    .ifPresent(snapshot -> found.add(type.evaluateSnapshot(slot, snapshot, unreadable -> {})));
+                    .ifPresent(
+                            snapshot -> found.add(type.evaluateSnapshot(entityId, slot, snapshot, unreadable -> {})));
         }
         return found;
     }

@@ -2,17 +2,14 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.Envelope;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the state of an event-sourced entity from a snapshot and the journal entries that follow it. An activation
  * and a view use the same rules for that, so a row shows the state that the entity would recover. Not thread safe.
  */
 final class StateReplay {
-    private final TypeProtocol protocol;
+    private final TypeStorage type;
     private final RecoveryPlan plan;
     private final EntityBehavior behavior;
     private long replayedTo;
@@ -29,8 +26,8 @@ final class StateReplay {
     }
 
     /** Starts from the plan's snapshot. The behavior must have its initial state. */
-    StateReplay(TypeProtocol protocol, RecoveryPlan plan, EntityBehavior behavior) {
-        this.protocol = protocol;
+    StateReplay(TypeStorage type, RecoveryPlan plan, EntityBehavior behavior) {
+        this.type = type;
         this.plan = plan;
         this.behavior = behavior;
         this.replayedTo = plan.replayAfterNr();
@@ -64,16 +61,14 @@ final class StateReplay {
     }
 
     /**
-     * Applies an entry, and returns its event, or null if it has none. Throws whatever an upcast or {@code apply}
-     * throws.
+     * Applies an entry, and returns whether it is an event. Throws whatever {@link TypeStorage#readEvent}, an upcast or
+     * {@code apply} throws.
      */
-    @Nullable
-    Decoded apply(Envelope entry, long sequenceNr) {
-        Decoded event = entry instanceof StoredEvent stored ? protocol.decodeEvent(stored.event()) : null;
-        if (event != null) {
-            behavior.replayEvent(event.valueEvenIfPartial()); // A release that reads more computes its own state.
+    boolean apply(Envelope entry, long sequenceNr) {
+        if (entry instanceof StoredEvent) {
+            behavior.replayEvent(type.readEvent(behavior.id(), entry));
         }
         replayedTo = sequenceNr;
-        return event;
+        return entry instanceof StoredEvent;
     }
 }

@@ -1,6 +1,5 @@
 package dev.muster.sharding.core.storage;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.StateFence;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
@@ -8,10 +7,7 @@ import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.StoredPatch.FollowUp;
 import dev.muster.sharding.core.storage.StoredState.Checkpoint;
-import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
-import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.Objects;
@@ -21,7 +17,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Stores an entity's whole state as a durable state. Each write carries the fence and the previous revision plus one,
@@ -29,7 +24,6 @@ import org.slf4j.Logger;
  * {@link PatchLog} instead.
  */
 final class StateStorage implements EntityStorage {
-    private static final Logger LOG = OneLineLogger.of(StateStorage.class);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -51,21 +45,11 @@ final class StateStorage implements EntityStorage {
 
     /** The most recent patch log, which may have ended. */
     private @Nullable PatchLog patchLog;
-    /** The stored state, as long as it may have components that this release lacks and must keep. */
-    private @Nullable EncodedValue storedWithUnknown;
-
-    /** The state before recovery, by which a reset is recognized. Null unless a durable entity has recovered unknown components. */
-    private @Nullable Object initialState;
 
     /** The state of the write that is being prepared, which may still be discarded. */
-    private @Nullable PreparedState prepared;
+    private @Nullable EncodedValue prepared;
 
-    private @Nullable Instance instance;
-    private boolean hasLoggedRefusal;
     private volatile boolean isClosed;
-
-    private record PreparedState(
-            EncodedValue encoded, @Nullable EncodedValue merged) {}
 
     StateStorage(Client entity, TypeStorage type, SystemStore system, Platform platform) {
         this.platform = platform;
@@ -126,16 +110,14 @@ final class StateStorage implements EntityStorage {
 
     @Override
     public void recover(Instance instance) {
-        this.instance = instance;
         reportWhenComplete(acquire().thenCompose(stored -> recoverFrom(instance, stored)));
     }
 
     @Override
     public EncodedWrite save(Object state, Supplier<DeliveryRecord> deliveryState) {
         EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
-        EncodedValue merged = keepUnknownComponents(state, encoded);
-        StoredState stored = new StoredState(merged == null ? encoded : merged, deliveryState.get());
-        prepared = new PreparedState(encoded, merged);
+        StoredState stored = new StoredState(encoded, deliveryState.get());
+        prepared = encoded;
         Supplier<CompletableFuture<?>> write = () -> write(state, stored);
         return new EncodedWrite(
                 stored.state().cbor().size(),
@@ -145,10 +127,8 @@ final class StateStorage implements EntityStorage {
 
     @Override
     public void onWriteAccepted() {
-        PreparedState accepted = Objects.requireNonNull(prepared);
+        backUp(Objects.requireNonNull(prepared));
         prepared = null;
-        storedWithUnknown = accepted.merged();
-        backUp(accepted.encoded());
     }
 
     @Override
@@ -160,38 +140,12 @@ final class StateStorage implements EntityStorage {
         return type.protocol().hasMutableState() ? instance.newInitialState() : current;
     }
 
-    private @Nullable EncodedValue keepUnknownComponents(Object state, EncodedValue next) {
-        EncodedValue previous = storedWithUnknown;
-        try {
-            return previous == null
-                    ? null
-                    : type.rollout().keepUnknownComponents(type.protocol(), previous, next, isInitial(state));
-        } catch (ReleaseMismatchException refused) {
-            if (!hasLoggedRefusal) {
-                hasLoggedRefusal = true;
-                LOG.warn("[{}] cannot store a change, because {}", entity.label(), refused.getMessage());
-            }
-            if (instance != null && previous != null) {
-                instance.behavior()
-                        .environment()
-                        .onChangeRefused(
-                                type.protocol(),
-                                new EntityName(type.protocol().name(), entity.entityId()),
-                                previous.cbor(),
-                                String.valueOf(refused.getMessage()));
-            }
-            throw refused;
-        }
-    }
-
     /**
      * The store keeps the revision after a deletion, so a former owner cannot bring the entity back with a late write.
      * A patch log is ended first, so that no patch outlives the record.
      */
     @Override
     public void erase() {
-        storedWithUnknown = null;
-
         PatchLog log = activeLog();
         reportWhenComplete(
                 log == null
@@ -210,10 +164,6 @@ final class StateStorage implements EntityStorage {
         if (patchLog != null) {
             patchLog.close();
         }
-    }
-
-    private boolean isInitial(Object state) {
-        return initialState != null && type.protocol().isSameState(initialState, state);
     }
 
     private void backUp(EncodedValue committed) {
@@ -301,12 +251,7 @@ final class StateStorage implements EntityStorage {
     }
 
     private void decodeInto(Instance instance, StoredState stored) {
-        Decoded decoded = type.protocol().decodeState(stored.state());
-        storedWithUnknown = decoded.findIgnored(any -> true).isPresent() ? stored.state() : null;
-        initialState = storedWithUnknown != null && type.protocol().process() == null
-                ? instance.behavior().state()
-                : null;
-        Object state = decoded.valueEvenIfPartial();
+        Object state = type.readState(entity.entityId(), stored.state());
         lastState = state;
         backUp(stored.state());
         instance.behavior().restoreState(state);

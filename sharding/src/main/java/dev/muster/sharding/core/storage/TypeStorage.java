@@ -5,8 +5,8 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.core.journal.SystemStore;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
-import dev.muster.sharding.core.storage.RecoveryPlan.Coverage;
 import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.RolloutGuard;
 import dev.muster.sharding.foundation.codec.SnapshotSchema;
 import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
@@ -58,23 +58,21 @@ public record TypeStorage(
     }
 
     /**
-     * Decodes the payload of a journal entry as an event, for a reader that passes it only once.
+     * Decodes the payload of a journal entry as an event.
      *
-     * @throws UnserializableMessage if it is not an event of this entity type, or has a value of a newer release
+     * @throws UnserializableMessage if it is not an event of this entity type, or this release cannot read it whole
      */
-    public Object decodeEvent(Object stored) {
+    public Object readEvent(String entityId, Object stored) {
         if (stored instanceof StoredEvent event) {
-            Decoded decoded = protocol.decodeEvent(event.event());
-            rollout.findNewerInEvent(protocol, decoded).ifPresent(newer -> {
-                // Consumers recognize these words, also in the reports of other nodes.
-                throw new UnserializableMessage("a newer release has stored a value in the component " + newer.name()
-                        + " of " + newer.recordName() + ", which this release would skip; finish its rollout, deploy"
-                        + " it again, or " + newer.dropRemedy());
-            });
-            return decoded.valueEvenIfPartial();
+            return rollout.unreadValues().requireWhole(protocol, entityId, protocol.decodeEvent(event.event()));
         }
         throw new UnserializableMessage("the journal contains a "
                 + stored.getClass().getName() + " where an event of " + protocol.name() + " was expected");
+    }
+
+    /** Decodes the state of a durable entity or a workflow, and fails like {@link #readEvent}. */
+    public Object readState(String entityId, EncodedValue stored) {
+        return rollout.unreadValues().requireWhole(protocol, entityId, protocol.decodeState(stored));
     }
 
     /**
@@ -82,24 +80,33 @@ public record TypeStorage(
      * and the exception is passed to {@code onUnreadable}.
      */
     Candidate evaluateSnapshot(
-            SnapshotSlot slot, SelectedSnapshot snapshot, Consumer<UnserializableMessage> onUnreadable) {
+            String entityId,
+            SnapshotSlot slot,
+            SelectedSnapshot snapshot,
+            Consumer<UnserializableMessage> onUnreadable) {
         long sequenceNr = snapshot.metadata().sequenceNr();
         if (snapshot.snapshot() instanceof StoredState stored) {
             Usability usability = protocol.snapshotSchema().usabilityOf(stored.state(), fingerprintOf(snapshot));
             try {
                 Decoded decoded = usability == Usability.UNUSABLE ? null : protocol.decodeState(stored.state());
-                Object state = decoded == null ? null : decoded.valueEvenIfPartial();
-                boolean isPartlyRead = decoded != null
-                        && usability == Usability.ONLY_IF_EVENTS_DELETED
-                        && rollout.findIgnoredInSnapshot(protocol, decoded).isPresent();
-                Coverage coverage =
-                        isPartial(snapshot) ? Coverage.PARTIAL : isPartlyRead ? Coverage.PARTLY_READ : Coverage.WHOLE;
-                return new Candidate(slot, sequenceNr, usability, state, stored.deliveryState(), coverage);
+                // The fingerprint covers all other components.
+                if (decoded != null
+                        && rollout.unreadValues()
+                                .findNewerField(entityId, decoded)
+                                .isEmpty()) {
+                    return new Candidate(
+                            slot,
+                            sequenceNr,
+                            usability,
+                            decoded.valueEvenIfPartial(),
+                            stored.deliveryState(),
+                            isPartial(snapshot));
+                }
             } catch (UnserializableMessage failure) {
                 onUnreadable.accept(failure);
             }
         }
-        return new Candidate(slot, sequenceNr, Usability.UNUSABLE, null, DeliveryRecord.EMPTY, Coverage.WHOLE);
+        return new Candidate(slot, sequenceNr, Usability.UNUSABLE, null, DeliveryRecord.EMPTY, isPartial(snapshot));
     }
 
     static boolean isPartial(SelectedSnapshot snapshot) {

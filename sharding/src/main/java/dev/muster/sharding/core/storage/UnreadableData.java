@@ -4,6 +4,7 @@ import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.DecodeFailures;
+import dev.muster.sharding.foundation.codec.UnreadValues;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,22 +12,25 @@ import org.jspecify.annotations.Nullable;
  * end by itself, so it is listed for the operator.
  *
  * @param state the stored state if that is what cannot be decoded; otherwise null
+ * @param isFromNewerRelease whether a newer release can read it
  */
-public record UnreadableData(String reason, @Nullable Cbor state) {
-    private static final int MAX_CAUSE_CHARS = 300;
+public record UnreadableData(String reason, @Nullable Cbor state, boolean isFromNewerRelease) {
+    private static final int MAX_CAUSE_CHARS = 600;
 
     static UnreadableData of(Throwable failure) {
         return new UnreadableData(
                 "this release cannot read the stored data: "
                         + Unicode.abbreviate(DecodeFailures.describe(failure), MAX_CAUSE_CHARS),
-                null);
+                null,
+                UnreadValues.isRefusal(failure));
     }
 
     /** Describes the failure to decode a value from the durable state store. */
     public static UnreadableData ofState(Object stored, Throwable failure) {
         return new UnreadableData(
                 of(failure).reason(),
-                stored instanceof StoredState state ? state.state().cbor() : null);
+                stored instanceof StoredState state ? state.state().cbor() : null,
+                UnreadValues.isRefusal(failure));
     }
 
     /** Creates the failure for an event, a snapshot or a state that Muster did not write. */

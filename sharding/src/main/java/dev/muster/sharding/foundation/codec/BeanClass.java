@@ -13,11 +13,16 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,9 +32,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,6 +150,31 @@ final class BeanClass implements RecordLikeClass {
         return isInitial(owner, index, BeanValues::hasSameContent);
     }
 
+    /** Compares two new instances that are created in different milliseconds, and dates with the calendar. */
+    boolean hasChangingInitialValue(String wireName) {
+        int index = components.stream().map(WireNames::nameOf).toList().indexOf(wireName);
+        if (index < 0 || !hasDefault(index) || creator.getParameterCount() > 0) {
+            return false;
+        }
+        try {
+            Object first = readInitial(index);
+            LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
+            ZoneId zone = ZoneId.systemDefault();
+            return !BeanValues.hasSameContent(first, readInitial(index))
+                    || Stream.of(zone, ZoneOffset.UTC)
+                            .flatMap(any -> Stream.<Object>of(LocalDate.now(any), YearMonth.now(any), Year.now(any)))
+                            .anyMatch(today -> today.equals(first));
+        } catch (ReflectiveOperationException | IllegalStateException needsValues) {
+            return false;
+        }
+    }
+
+    private @Nullable Object readInitial(int index) throws ReflectiveOperationException {
+        BitSet all = new BitSet();
+        all.set(0, components.size());
+        return components.get(index).readValue(create(new Object[components.size()], all));
+    }
+
     /** Avoids passing the owner's values to another instance, whose setters or constructor may point them at it. */
     private boolean isInitial(Object owner, int index, BiPredicate<@Nullable Object, @Nullable Object> isSame) {
         Optional<Object> initial = blank;
@@ -173,7 +205,7 @@ final class BeanClass implements RecordLikeClass {
                 .filter(isSelected)
                 .mapToObj(components::get)
                 .anyMatch(component -> component.readValue(owner) != null
-                        && SchemaDescriber.containsBean(component.resolveType(ownerType), new HashSet<>()));
+                        && SchemaDescriber.containsBean(component.resolveType(ownerType)));
     }
 
     private Optional<Object> createBlank(Object owner) {

@@ -27,9 +27,6 @@ record Component(Class<?> owner, String name, Member reader, String explicitName
     private static final ClassValue<List<Component>> CACHE = new ClassValue<>() {
         @Override
         protected List<Component> computeValue(Class<?> type) {
-            if (BeanClass.isBean(type)) {
-                UnusedAnnotations.warnOnce(type);
-            }
             return type.isRecord()
                     ? readRecordComponents(type)
                     : RecordLikeClass.of(type).components();

@@ -123,7 +123,12 @@ final class ConversionModule extends SimpleModule {
     private static Object convertBack(
             Converter converter, Object supported, JavaType type, DeserializationContext context) throws IOException {
         try {
-            return converter.fromSupported(supported);
+            Object value = converter.fromSupported(supported);
+            Decoded report = converter.keepsUnknownFields() ? Decoded.of(context) : null;
+            if (report != null) {
+                report.addMessage(value);
+            }
+            return value;
         } catch (UnserializableMessage failure) {
             throw context.instantiationException(
                     type.getRawClass(), Objects.requireNonNullElse(failure.getCause(), failure));

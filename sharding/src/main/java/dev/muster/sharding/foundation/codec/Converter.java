@@ -1,6 +1,7 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
+import java.util.Set;
 
 /**
  * Encodes a class as another type. Kotlin value classes, an application's conversions, Protobuf messages, JSON trees and
@@ -37,6 +38,14 @@ interface Converter {
     /** Compares what two equal encodings cannot show. An implementation may throw to explain a difference. */
     default boolean isRestored(Object original, Object decoded) {
         return true;
+    }
+
+    /** Adds the descriptions of a Protobuf message; see {@link ProtobufPlaces}. */
+    default void describeMessage(String place, Set<String> descriptions) {}
+
+    /** Returns whether values keep parts that their class does not know, as Protobuf messages do. */
+    default boolean keepsUnknownFields() {
+        return false;
     }
 
     /**

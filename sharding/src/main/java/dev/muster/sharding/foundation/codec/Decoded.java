@@ -5,8 +5,10 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A decoded value, together with the decoder's report of where the bytes did not match its type. Another release may
- * have written them, so each reader has to decide what a partial value means for it. {@link RolloutGuard} knows whether
+ * have written them, so each reader has to decide what a partial value means for it. {@link UnreadValues} knows whether
  * an ignored component was removed on purpose. Not modified after decoding.
  */
 public final class Decoded {
@@ -23,6 +25,7 @@ public final class Decoded {
     private @Nullable Object value;
     private Map<Ignored, Integer> ignored = Map.of();
     private Set<Absent> absent = Set.of();
+    private List<Object> messages = List.of();
     private @Nullable String change;
 
     /**
@@ -79,12 +82,24 @@ public final class Decoded {
         return ignored.keySet();
     }
 
+    /** Returns how many records had an ignored component. */
+    public int countOf(Ignored part) {
+        return ignored.getOrDefault(part, 0);
+    }
+
     /** Returns how many records had an ignored component with this name. */
     public int countIgnored(String name) {
         return ignored.entrySet().stream()
                 .filter(entry -> entry.getKey().component().name().equals(name))
                 .mapToInt(Map.Entry::getValue)
                 .sum();
+    }
+
+    /** Searches the Protobuf messages in the value, and returns each occurrence of a field or a constant that they lack. */
+    public List<UnreadComponent> findUnknownFields() {
+        List<UnreadComponent> unknown = new ArrayList<>();
+        messages.forEach(message -> ProtobufDescriptors.findUnknown(message, unknown::add));
+        return unknown;
     }
 
     public Set<Absent> absent() {
@@ -115,6 +130,11 @@ public final class Decoded {
         ignored = ignored.isEmpty() ? new LinkedHashMap<>() : ignored;
         ignored.merge(
                 new Ignored(owner, new UnreadComponent(storedName, recordName, name), emptyValue), 1, Integer::sum);
+    }
+
+    void addMessage(Object message) {
+        messages = messages.isEmpty() ? new ArrayList<>(1) : messages;
+        messages.add(message);
     }
 
     void addAbsent(Absent component) {

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyName;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import com.fasterxml.jackson.databind.cfg.MapperConfig;
 import com.fasterxml.jackson.databind.deser.impl.SetterlessProperty;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
@@ -47,7 +48,6 @@ final class ExposedProperties {
     private static final ClassValue<Map<JsonDirection, ExposedProperties>> CACHE = new ClassValue<>() {
         @Override
         protected Map<JsonDirection, ExposedProperties> computeValue(Class<?> type) {
-            UnusedAnnotations.warnOnce(type);
             ObjectMapper mapper =
                     Mappers.declarationsFor(type).find(type) instanceof Conversion.Bean bean && bean.mapper() != null
                             ? bean.mapper()
@@ -62,7 +62,8 @@ final class ExposedProperties {
     private final MapperConfig<?> config;
     private final AnnotationIntrospector annotations;
     private final NameFilter ofClass;
-    /** Whether annotations refer to the properties by the names of a naming strategy that Muster may not apply. */
+
+    /** Whether annotations may refer to the properties by their Java names or by those of a naming strategy. */
     private final boolean hasNaming;
 
     private final boolean isMapEntry;
@@ -83,10 +84,8 @@ final class ExposedProperties {
                 direction == JsonDirection.REPLY ? mapper.getSerializationConfig() : mapper.getDeserializationConfig();
         this.annotations = config.getAnnotationIntrospector();
         this.isMapEntry = type == MapEntries.MapEntry.class;
-        this.hasNaming = UnusedAnnotations.supertypesOf(type)
-                .flatMap(owner -> Stream.of(owner.getAnnotations()))
-                .anyMatch(annotation ->
-                        annotation.annotationType().getSimpleName().equals("JsonNaming"));
+        this.hasNaming =
+                UnusedAnnotations.supertypesOf(type).anyMatch(owner -> owner.isAnnotationPresent(JsonNaming.class));
         JavaType javaType = mapper.constructType(type);
         AnnotatedClass annotated = AnnotatedClassResolver.resolve(config, javaType, config);
         this.ofClass = NameFilter.of(
@@ -102,7 +101,9 @@ final class ExposedProperties {
         }
     }
 
+    /** Fails like {@link UnusedAnnotations#requireNone}. */
     static ExposedProperties of(Class<?> type, JsonDirection direction) {
+        UnusedAnnotations.requireNone(type, direction);
         return Objects.requireNonNull(CACHE.get(type).get(direction));
     }
 

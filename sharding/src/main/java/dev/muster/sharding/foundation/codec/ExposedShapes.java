@@ -40,7 +40,7 @@ public final class ExposedShapes {
             union.variants().forEach((name, variant) -> variants.put(name, reduce(variant, filter)));
             return result;
         } else if (shape instanceof ValueShape.Enumeration choice) {
-            UnusedAnnotations.warnOnce(choice.type());
+            UnusedAnnotations.requireNone(choice.type(), direction);
         }
         return shape;
     }

@@ -12,7 +12,6 @@ import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.FieldPlacements.Placement;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
-import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -142,25 +141,6 @@ public final class InitialNotes {
         JsonNode tree = WireCodec.readTree(bytes);
         expand(tree);
         return tree;
-    }
-
-    /** Turns the notes for this release's internal fields into components, in which another release may have values. */
-    static void expandKnownFields(StoredPart part) {
-        part.forEachRecord(record -> {
-            if (record.shape() instanceof ValueShape.Struct struct && record.value() instanceof ObjectNode node) {
-                for (Map.Entry<String, JsonNode> entry : List.copyOf(node.properties())) {
-                    Note note = entry.getValue().isNull() ? parse(entry.getKey()) : null;
-                    if (note != null
-                            && !note.content().isEmpty()
-                            && struct.properties().containsKey(note.name())) {
-                        node.remove(entry.getKey());
-                        node.putNull(ReadabilityChecker.initialNoteOf(note.name()));
-                        node.set(note.name(), PresenceMarks.readTree(new Cbor(note.bytes())));
-                    }
-                }
-            }
-            return true;
-        });
     }
 
     private static void expand(JsonNode node) {

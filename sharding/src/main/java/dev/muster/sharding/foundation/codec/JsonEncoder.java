@@ -278,6 +278,11 @@ public final class JsonEncoder {
 
         @Override
         public void serialize(Enum<?> constant, JsonGenerator json, SerializerProvider provider) throws IOException {
+            UnusedAnnotations.requireNone(
+                    type,
+                    provider.getAttribute(JsonDirection.class) instanceof JsonDirection direction
+                            ? direction
+                            : JsonDirection.REPLY);
             if (isTagged) {
                 writeTagged(constant, json);
             } else {

@@ -46,7 +46,7 @@ public final class NarrowerReaders {
         }
         mayLoseSnapshots = members.stream()
                 .anyMatch(member -> !new SchemaComparison(own, member, name -> false)
-                        .findRisksInSnapshots(false)
+                        .findRisksInSnapshots()
                         .isEmpty());
         ended.add(current);
         current = new Period(readers, new AtomicInteger());

@@ -57,18 +57,6 @@ public record OtherRelease(Map<String, TypeProtocol> localProtocols, Map<String,
                         .findUnreadableInReply(requestName, InitialNotes.readTree(reply.bytes()));
     }
 
-    /** Returns whether the other release has a component that this one has ignored in a reply, with a value. */
-    boolean readsInReply(String entityType, Decoded.Ignored ignored) {
-        EntitySchema writer = otherSchemas.get(entityType);
-        if (writer == null) {
-            return false;
-        }
-        SchemaComparison comparison = new SchemaComparison(writer, localSchemaOf(entityType), name -> true);
-        comparison.findRisksInReply(ignored.component().storedName());
-        SchemaComparison.Overlap overlap = comparison.overlap();
-        return (ignored.hasValue() ? overlap.unread() : overlap.nullable()).contains(ignored.component());
-    }
-
     boolean canReadEveryReply(String entityType, String requestName) {
         EntitySchema reader = otherSchemas.get(entityType);
         return reader == null || compareWith(reader).canReadEveryReplyValue(requestName);

@@ -1,7 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 
 /**
@@ -14,12 +13,6 @@ public interface ProcessType {
 
     /** Returns whether the application's part of the state is an optional, which the protocol lines do not show. */
     boolean hasOptionalPlan();
-
-    /**
-     * Changes the tree of a stored state so that each part has the place that its successor has in the next state. The
-     * components that this release lacks are then copied by place.
-     */
-    void alignStoredState(JsonNode stored, JsonNode next);
 
     /**
      * Checks that the application's part of a state would be read back whole. The rest always is, and may be large.
@@ -39,9 +32,6 @@ public interface ProcessType {
 
     /** Returns whether the process has set a reminder for its own use. */
     boolean ownsReminder(String name);
-
-    /** Returns whether the record with a wire name is Muster's own, and not the application's. */
-    boolean ownsRecord(String name);
 
     /** Returns the reason why an operator must not discard the process's own messages and reminders. */
     String discardRefusal();

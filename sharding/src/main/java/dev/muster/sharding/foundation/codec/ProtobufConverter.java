@@ -9,11 +9,12 @@ import dev.muster.sharding.UnserializableMessage;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes a generated Protobuf message as its own bytes, which include the fields that this release does not know. Only
- * this class refers to the optional library, and it is loaded only when a type contains a message.
+ * Encodes a generated Protobuf message as its own bytes, which include the fields that this release does not know. The
+ * library is optional, so this class is loaded only when a type contains a message.
  *
  * @param parser null if the class is not a generated message, so that the data would have to name the class
  */
@@ -45,6 +46,21 @@ record ProtobufConverter(Class<?> type, @Nullable Parser<?> parser) implements C
                     + " differs after it is parsed. If it has an extension, declare a conversion to byte[] that parses with your ExtensionRegistry";
             throw new UnserializableMessage(reason, new IllegalArgumentException(reason));
         }
+        return true;
+    }
+
+    @Override
+    public void describeMessage(String place, Set<String> descriptions) {
+        try {
+            ProtobufDescriptors.describe(
+                    place, Objects.requireNonNull(parser).parsePartialFrom(new byte[0]), descriptions);
+        } catch (InvalidProtocolBufferException impossible) {
+            throw new AssertionError("no bytes are a partial message of every type", impossible);
+        }
+    }
+
+    @Override
+    public boolean keepsUnknownFields() {
         return true;
     }
 

@@ -8,6 +8,7 @@ import dev.muster.sharding.foundation.codec.UpcastRegistry.Downcast;
 import dev.muster.sharding.foundation.codec.UpcastRegistry.RequestUpcast;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -145,6 +146,10 @@ final class RequestTypes {
                 .sorted(Comparator.comparing(RequestType::name))
                 .<Class<?>>map(requestType -> requestType.request().type().getRawClass())
                 .toList();
+    }
+
+    Collection<RequestType> all() {
+        return byName.values();
     }
 
     private static String describe(RequestType requestType, String location, SchemaDescriber describer) {

@@ -1,10 +1,8 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.muster.sharding.foundation.schema.ComponentHistory;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
-import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.foundation.schema.WriteRisks;
 import java.time.Duration;
 import java.util.List;
@@ -13,27 +11,25 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Ensures that the data that one entity type stores during a rolling release can be read by both releases. A value that
  * the other release cannot read is downcast if its upcast gives it back, and rejected with
- * {@link ReleaseMismatchException} otherwise. The guard also protects what a newer release has stored and this one
- * cannot read, for as long as that release may return. Thread safe.
+ * {@link ReleaseMismatchException} otherwise. Thread safe.
  */
 public final class RolloutGuard {
     private static final State NO_ROLLOUT = new State(null, false);
 
     private final NarrowerReaders narrowerReaders = new NarrowerReaders();
     private final DeletionHold deletionHold = new DeletionHold();
+    private final UnreadValues unreadValues = new UnreadValues(this::isInProgress);
     private final CompletableFuture<Void> firstCall = new CompletableFuture<>();
     private volatile State state = NO_ROLLOUT;
     private volatile boolean hasOtherMembers;
     private volatile @Nullable Long schemaReplacedNanos;
     private volatile List<OtherRelease> otherReleases = List.of();
-    private volatile ComponentHistory history = ComponentHistory.EMPTY;
 
     private record State(
             @Nullable EntitySchema readerSchema, boolean isInProgress, Map<EntitySchema, WriteRisks> risksByWriter) {
@@ -75,7 +71,12 @@ public final class RolloutGuard {
 
     /** Returns whether the type has consumers, and events with a component of a newer release. */
     public boolean mayStallConsumers() {
-        return deletionHold.hasReaders() && !history.newer().isEmpty();
+        return deletionHold.hasReaders()
+                && (!unreadValues.history().newer().isEmpty() || unreadValues.hasNewerFields());
+    }
+
+    public UnreadValues unreadValues() {
+        return unreadValues;
     }
 
     public DeletionHold deletionHold() {
@@ -98,6 +99,10 @@ public final class RolloutGuard {
     /** Returns whether another release serves or restricts what is stored. Unlike {@link #isInProgress}, a rollback ends it at once. */
     public boolean isWaitingForOtherRelease() {
         return hasOtherMembers || !isUnrestricted() || hasOtherReleases();
+    }
+
+    public boolean hasOtherMembers() {
+        return hasOtherMembers;
     }
 
     /** Sets whether a member runs another release. Without a store, its schemas are never known. */
@@ -131,115 +136,6 @@ public final class RolloutGuard {
         return isUnrestricted()
                 ? encoded
                 : chooseReadableEncoding(protocol, encoded, () -> protocol.encodeDowncastState(value));
-    }
-
-    /** Sets the origin of the stored components that this release lacks. */
-    public void setComponentHistory(ComponentHistory newHistory) {
-        history = newHistory;
-    }
-
-    /**
-     * Returns a component that recovery has ignored in an event, and that another release may need for its own
-     * recovery.
-     */
-    public Optional<UnreadComponent> findIgnoredInEvent(TypeProtocol protocol, Decoded event) {
-        return event.findIgnored(
-                ignored -> hasValue(ignored) && (isInProgress() || isKnownNewer(protocol, ignored.component())));
-    }
-
-    /**
-     * Returns a newer release's component in an event. A reader that passes each event only once must not take this
-     * event, because that release would never get the value.
-     */
-    public Optional<UnreadComponent> findNewerInEvent(TypeProtocol protocol, Decoded event) {
-        return event.findIgnored(ignored -> isKnownNewer(protocol, ignored.component())
-                ? hasValue(ignored)
-                : isNewer(protocol, ignored.component()));
-    }
-
-    /**
-     * Returns a component in the reply to a message that is ignored here, and that a member's release would read. The
-     * release that is being rolled out ignores only what it has removed.
-     */
-    public Optional<UnreadComponent> findNewerInReply(TypeProtocol protocol, Decoded reply) {
-        return reply.findIgnored(ignored -> readerSchema() == null
-                && otherReleases.stream().anyMatch(other -> other.readsInReply(protocol.name(), ignored)));
-    }
-
-    /** Is like {@link #findIgnoredInEvent} for a snapshot. The history does not cover the states of event-sourced entities. */
-    public Optional<UnreadComponent> findIgnoredInSnapshot(TypeProtocol protocol, Decoded state) {
-        String current = protocol.snapshotSchema().currentStateName();
-        return state.findIgnored(ignored ->
-                mayHaveUnknownComponents() && ignored.component().storedName().equals(current));
-    }
-
-    private boolean hasValue(Decoded.Ignored ignored) {
-        return ignored.hasValue() || history.nullable().contains(ignored.component());
-    }
-
-    /** The outermost record of a legacy version has no name in the schema, so its version stands for it. */
-    private boolean isKnownNewer(TypeProtocol protocol, UnreadComponent component) {
-        return history.newer().stream()
-                .filter(known -> known.name().equals(component.name()))
-                .anyMatch(known -> known.recordName().equals(component.recordName())
-                        || (known.storedName().equals(component.storedName())
-                                && !protocol.schema().isCurrentVersion(known.storedName())));
-    }
-
-    private boolean hasValue(UnreadComponent component, JsonNode value) {
-        return !ReadabilityChecker.isEmptyValue(value) || history.nullable().contains(component);
-    }
-
-    /** Returns whether stored values may have components that this release lacks and that another one needs. */
-    public boolean mayHaveUnknownComponents() {
-        return isInProgress() || !history.newer().isEmpty();
-    }
-
-    /**
-     * Returns a new state with the components that the stored one has and this release lacks, or null if there are
-     * none. A removed component is kept only during a rollout, and only where that is possible.
-     *
-     * @param isInitial whether the new state equals the entity's initial one
-     * @throws ReleaseMismatchException if the new state would lose a value of a newer release
-     */
-    public @Nullable EncodedValue keepUnknownComponents(
-            TypeProtocol protocol, EncodedValue stored, EncodedValue next, boolean isInitial) {
-        StoredPart source = protocol.parseState(stored);
-        StoredPart target = protocol.parseState(next);
-        BiPredicate<UnreadComponent, JsonNode> isRequired =
-                (component, value) -> hasValue(component, value) && isNewer(protocol, component);
-        if (!stored.name().equals(next.name())) {
-            PreservedComponents.findUnknown(stored.name(), source, isRequired).ifPresent(component -> {
-                throw PreservedComponents.refusalOf(component);
-            });
-            return null;
-        }
-        ProcessType process = protocol.process();
-        if (process != null) {
-            process.alignStoredState(source.value(), target.value());
-        }
-        PreservedComponents.Rules rules = new PreservedComponents.Rules(
-                component -> isKnownNewer(protocol, component)
-                        || (isInProgress() && !protocol.schema().declaresDropOf(component)),
-                isRequired,
-                component -> isKnownNewer(protocol, component),
-                protocol::isBuiltInRecord);
-        return PreservedComponents.copy(stored.name(), source, target, isInitial, rules)
-                ? new EncodedValue(next.name(), WireCodec.encodeTree(target.value()))
-                : null;
-    }
-
-    /**
-     * In a current version, a component that the history lacks belongs to a member whose schema this node has not read
-     * yet.
-     */
-    private boolean isNewer(TypeProtocol protocol, UnreadComponent component) {
-        ComponentHistory known = history;
-        return isKnownNewer(protocol, component)
-                || (isInProgress()
-                        && protocol.schema().isCurrentVersion(component.storedName())
-                        && !known.removed().contains(component)
-                        && !protocol.schema().declaresDropOf(component));
     }
 
     /** Returns whether stored requests and replies must be checked against another release. */

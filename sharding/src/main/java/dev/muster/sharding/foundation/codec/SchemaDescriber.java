@@ -26,6 +26,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +100,7 @@ final class SchemaDescriber {
     private final TreeSet<String> enumLinesByName = new TreeSet<>();
 
     private final TreeSet<String> explicitNames = new TreeSet<>();
+    private final Set<Class<?>> beans = new LinkedHashSet<>();
     private final List<DeclaredChange> declaredChanges = new ArrayList<>();
 
     private final Function<Class<?>, List<Component>> componentsOf;
@@ -158,26 +160,39 @@ final class SchemaDescriber {
                                 WireCodec.typeFactory().constructSpecializedType(type, leaf), visited));
     }
 
-    /** Returns whether a value of a type can be or contain a bean. */
-    static boolean containsBean(JavaType type, Set<JavaType> visited) {
+    static boolean containsBean(JavaType type) {
+        return contains(
+                type,
+                part -> !isScalar(part.getRawClass())
+                        && Converters.find(part) == null
+                        && BeanClass.isBean(part.getRawClass()),
+                new HashSet<>());
+    }
+
+    /** Returns whether a type, or any that it contains, matches. */
+    static boolean contains(JavaType type, Predicate<JavaType> condition, Set<JavaType> visited) {
         Class<?> raw = type.getRawClass();
-        if (isScalar(raw) || raw.isEnum() || !visited.add(type)) {
+        if (raw.isEnum() || !visited.add(type)) {
+            return false;
+        } else if (condition.test(type)) {
+            return true;
+        } else if (isScalar(raw)) {
             return false;
         }
         Converter converter = Converters.find(type);
         if (converter != null) {
-            return containsBean(converter.supportedType(type), visited);
+            return contains(converter.supportedType(type), condition, visited);
         } else if (type.getContentType() != null) {
-            return containsBean(type.getContentType(), visited);
+            return contains(type.getContentType(), condition, visited)
+                    || (type.getKeyType() != null && contains(type.getKeyType(), condition, visited));
         } else if (Component.isRecordLike(raw)) {
-            return BeanClass.isBean(raw)
-                    || Component.listOf(raw).stream()
-                            .anyMatch(component -> containsBean(component.resolveType(type), visited));
+            return Component.listOf(raw).stream()
+                    .anyMatch(component -> contains(component.resolveType(type), condition, visited));
         }
         return isAbstractSealedType(raw)
                 && WireNames.leafSubtypes(raw).stream()
-                        .anyMatch(leaf ->
-                                containsBean(WireCodec.typeFactory().constructSpecializedType(type, leaf), visited));
+                        .anyMatch(leaf -> contains(
+                                WireCodec.typeFactory().constructSpecializedType(type, leaf), condition, visited));
     }
 
     static boolean isScalar(Class<?> type) {
@@ -269,6 +284,10 @@ final class SchemaDescriber {
         return explicitNames;
     }
 
+    Set<Class<?>> beans() {
+        return beans;
+    }
+
     List<DeclaredChange> declaredChanges() {
         return declaredChanges;
     }
@@ -283,13 +302,22 @@ final class SchemaDescriber {
                 added.add(component.name());
             }
         }
+        if (BeanClass.isBean(record)) {
+            beans.add(record);
+        }
         Set<String> dropped = WireNames.droppedComponentsOf(record);
         if (!Collections.disjoint(dropped, components)) {
             throw new IllegalArgumentException(WireNames.displayName(record) + " declares " + dropped
                     + " as dropped, but has a component with such a name, which would read the stored values;"
                     + " give that component another name");
         }
-        declaredChanges.add(new DeclaredChange(recordName, components, dropped, added));
+        Set<String> expendable = WireNames.expendableComponentsOf(record);
+        if (!components.containsAll(expendable)) {
+            throw new IllegalArgumentException(WireNames.displayName(record) + " declares " + expendable
+                    + " as expendable, but has only the components " + new TreeSet<>(components)
+                    + "; declare a former component as dropped instead");
+        }
+        declaredChanges.add(new DeclaredChange(recordName, components, dropped, added, expendable));
     }
 
     void recordExplicitRequestName(Class<?> request) {

@@ -36,9 +36,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Components are compared at every level of the snapshot, so an added component is never assumed to be null, 0 or
  * false. Its value comes from replaying the events or, if they were deleted, from {@code upcastState}. The exception is
  * a snapshot without a fingerprint, because older versions of Muster did assume the empty value.
- *
- * <p>A state that was computed without the values of a newer release's components is <em>partial</em>. Its fingerprint
- * also covers the events, so that no release that reads more of them uses it.
  */
 public final class SnapshotSchema {
     private static final String PARTIAL_PREFIX = "partial-";
@@ -48,7 +45,6 @@ public final class SnapshotSchema {
     private final int applyVersion;
     private final String applyVersionPrefix;
     private final String fingerprint;
-    private final String partialFingerprint;
 
     /** Whether recovery may use a snapshot. */
     public enum Usability {
@@ -73,12 +69,6 @@ public final class SnapshotSchema {
                 VersionedCodec.versionedName(entityTypeName, WireNames.versionOf(stateType.getRawClass()));
         this.applyVersionPrefix = applyVersion + "-";
         this.fingerprint = applyVersionPrefix + hashSchema(entityTypeName, stateType);
-        this.partialFingerprint = PARTIAL_PREFIX + fingerprint + "-"
-                + checksumOf(schema.storedDataLines() + "\n" + schema.droppedNames());
-    }
-
-    String currentStateName() {
-        return currentStateName;
     }
 
     /**
@@ -110,11 +100,7 @@ public final class SnapshotSchema {
         return fingerprint;
     }
 
-    /** Returns the fingerprint for a state that lacks what a newer release has stored. */
-    public String partialFingerprint() {
-        return partialFingerprint;
-    }
-
+    /** Returns whether 439c92586 has computed a snapshot without the values of a newer release. It is never used. */
     public static boolean isPartial(@Nullable String storedFingerprint) {
         return storedFingerprint != null && storedFingerprint.startsWith(PARTIAL_PREFIX);
     }
@@ -125,12 +111,7 @@ public final class SnapshotSchema {
      * @param storedFingerprint the fingerprint that was stored with the snapshot; null if it has none
      */
     public Usability usabilityOf(EncodedValue snapshot, @Nullable String storedFingerprint) {
-        if (isPartial(storedFingerprint)) {
-            boolean isOwn = partialFingerprint.equals(storedFingerprint)
-                    && snapshot.name().equals(currentStateName);
-            return isOwn ? Usability.USABLE : Usability.UNUSABLE;
-        }
-        if (!states.hasVersion(snapshot.name())) {
+        if (isPartial(storedFingerprint) || !states.hasVersion(snapshot.name())) {
             return Usability.UNUSABLE;
         }
         boolean isCurrentVersion = snapshot.name().equals(currentStateName);

@@ -18,8 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,11 +28,6 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings(
         "ReferenceEquality") // Each object is copied by itself, so a reference is unchanged if it is identical.
 public final class StateMemento {
-    private static final int MAX_ELEMENTS = 1000;
-
-    /** A mutable element takes about this much longer to copy than a reference. */
-    private static final int MUTABLE_ELEMENT_WEIGHT = 10;
-
     /** Those of the stored fields come first, and then those that only transient fields lead to. */
     private List<Part> parts = List.of();
 
@@ -42,10 +35,6 @@ public final class StateMemento {
     private List<Object> withTransients = List.of();
 
     private @Nullable Set<Object> visited;
-    private final boolean isBounded;
-    private long remainingElements = MAX_ELEMENTS;
-    private boolean isLarge;
-    private boolean hasStructure;
 
     /** An element must be restored before a collection hashes or sorts it, and both before a conversion is compared. */
     private enum Stage {
@@ -65,33 +54,17 @@ public final class StateMemento {
         void restore() throws IllegalAccessException;
     }
 
-    private StateMemento(boolean isBounded) {
-        this.isBounded = isBounded;
-    }
+    private StateMemento() {}
 
-    /** Copies a state. A bounded memento skips large collections, and runs no conversion. */
-    public static StateMemento of(Object state, boolean isBounded) {
-        StateMemento memento = new StateMemento(isBounded);
+    /** Copies a state. That takes time for each mutable object in it, and for each element that may hold one. */
+    public static StateMemento of(Object state) {
+        StateMemento memento = new StateMemento();
         memento.visit(state, null, 0);
         memento.storedPartCount = memento.parts.size();
         for (int index = 0; index < memento.withTransients.size(); index++) {
             memento.visitTransients(memento.withTransients.get(index));
         }
         return memento;
-    }
-
-    /** Returns whether a bounded memento skips a part of this state. */
-    public boolean isLarge() {
-        return isLarge;
-    }
-
-    /** Returns whether the state has transient fields, sorted collections or shared objects, which a decoded copy may lack. */
-    public boolean hasStructure() {
-        return hasStructure || !withTransients.isEmpty();
-    }
-
-    public boolean isPartial() {
-        return isLarge && isBounded;
     }
 
     /** Returns whether anything but transient data has changed. */
@@ -138,7 +111,6 @@ public final class StateMemento {
         ObjectLayout layout = ObjectLayout.of(value.getClass());
         boolean isContainer = layout.kind() == Kind.CONTAINER;
         boolean visitsElements = via == null || via.hasMutableElements();
-        long weight = visitsElements ? MUTABLE_ELEMENT_WEIGHT : 1;
         if ((via != null && via.isTransient() && isSharedWithThreads(value))
                 || (mayCloseCycle(value, layout) && !isFirstVisit(value))) {
             return;
@@ -146,7 +118,7 @@ public final class StateMemento {
         if (value instanceof Optional<?> optional) {
             visit(optional.orElse(null), via, depth + 1);
         } else if (value instanceof Collection<?> elements) {
-            if ((isContainer || visitsElements) && tryCount(weight * elements.size())) {
+            if (isContainer || visitsElements) {
                 Object[] copy = elements.toArray();
                 if (isContainer) {
                     add(new Elements((Collection<Object>) elements, copy));
@@ -154,7 +126,7 @@ public final class StateMemento {
                 visitAll(copy, via, depth);
             }
         } else if (value instanceof Map<?, ?> map) {
-            if ((isContainer || visitsElements) && tryCount(weight * map.size())) {
+            if (isContainer || visitsElements) {
                 Entries copy = new Entries(
                         (Map<Object, Object>) map,
                         map.keySet().toArray(),
@@ -168,9 +140,7 @@ public final class StateMemento {
         } else if (value instanceof Object[] array) {
             visit(Arrays.asList(array), via, depth);
         } else if (isContainer) {
-            if (tryCount(Array.getLength(value))) {
-                add(Primitives.of(value));
-            }
+            add(Primitives.of(value));
         } else {
             visitObject(value, layout, depth);
         }
@@ -181,8 +151,7 @@ public final class StateMemento {
         if (value instanceof Date date) {
             add(new Time(date, date.getTime()));
         } else if (layout.isConverted()
-                && Converters.find(value.getClass()) instanceof DeclaredConverter<?, ?> converter
-                && tryCount(Long.MAX_VALUE)) {
+                && Converters.find(value.getClass()) instanceof DeclaredConverter<?, ?> converter) {
             add(new Opaque(value, converter, Opaque.tryConvert(value, converter))); // Its fields may have any class.
         }
         if (!layout.variables().isEmpty()) {
@@ -234,20 +203,11 @@ public final class StateMemento {
                 : name.startsWith("java.util.concurrent.");
     }
 
-    private boolean tryCount(long elements) {
-        boolean fits = elements <= remainingElements;
-        remainingElements -= fits ? elements : 0;
-        isLarge |= !fits;
-        return fits || !isBounded;
-    }
-
     private boolean isFirstVisit(Object value) {
         if (visited == null) {
             visited = Collections.newSetFromMap(new IdentityHashMap<>(4));
         }
-        boolean isFirst = visited.add(value);
-        hasStructure |= !isFirst || value instanceof SortedMap || value instanceof SortedSet;
-        return isFirst;
+        return visited.add(value);
     }
 
     private void add(Part part) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a state has besides its values, and what an encoding therefore lacks: mutable objects that it reaches twice, and
- * comparators. Only a state needs this check, because an entity sees nothing but copies of requests and events.
+ * comparators. Only the order of a sorted collection matters in a message, because its receiver gets a copy.
  *
  * <p>States that are copied on each write share their collections freely, and many of those happen to be modifiable. So
  * a collection counts only inside a mutable object, or in a state that is known to be changed in place. Not thread safe.
@@ -29,40 +29,38 @@ final class StateStructure {
     private @Nullable IdentityHashMap<Object, Place> visited;
 
     /** How often each possible loss occurs. */
-    private final Map<Loss, Integer> findings = new LinkedHashMap<>();
+    private final Map<String, Integer> findings = new LinkedHashMap<>();
 
     private final boolean isChangedInPlace;
-
-    /**
-     * A part of the structure that is not stored.
-     *
-     * @param mayBeHarmless whether programs commonly have it without relying on it, as with one price in two lines
-     */
-    record Loss(String text, boolean mayBeHarmless) {}
+    private final boolean isMessage;
 
     /** Where an object has been found: in a field, or among the elements of that field. */
     private record Place(@Nullable Link link, boolean isElement) {}
 
-    private StateStructure(boolean isChangedInPlace) {
+    private StateStructure(Object value, boolean isChangedInPlace, boolean isMessage) {
         this.isChangedInPlace = isChangedInPlace;
+        this.isMessage = isMessage;
+        visit(value, new Place(null, false), isChangedInPlace, 0);
     }
 
     static StateStructure of(Object state, boolean isChangedInPlace) {
-        StateStructure structure = new StateStructure(isChangedInPlace);
-        structure.visit(state, new Place(null, false), isChangedInPlace, 0);
-        return structure;
+        return new StateStructure(state, isChangedInPlace, false);
+    }
+
+    static StateStructure ofMessage(Object value) {
+        return new StateStructure(value, false, true);
     }
 
     /** Describes a part of the structure that a decoded copy lacks. A constructor may have restored it. */
-    Optional<Loss> findLoss(Supplier<Object> copy) {
+    Optional<String> findLoss(Supplier<Object> copy) {
         if (findings.isEmpty()) {
             return Optional.empty();
         }
-        Map<Loss, Integer> restored = of(copy.get(), isChangedInPlace).findings;
+        Map<String, Integer> restored = new StateStructure(copy.get(), isChangedInPlace, isMessage).findings;
         return findings.entrySet().stream()
                 .filter(finding -> finding.getValue() > restored.getOrDefault(finding.getKey(), 0))
                 .map(Map.Entry::getKey)
-                .min(Comparator.comparing(Loss::mayBeHarmless));
+                .findFirst();
     }
 
     private void visit(@Nullable Object value, Place place, boolean isInPlace, int depth) {
@@ -85,9 +83,9 @@ final class StateStructure {
         }
         Link via = place.link();
         if (value instanceof SortedMap<?, ?> map) {
-            checkComparator(map.comparator(), map.keySet(), via, isInPlace);
+            checkComparator(map.comparator(), map.keySet(), place, isInPlace);
         } else if (value instanceof SortedSet<?> set) {
-            checkComparator(set.comparator(), set, via, isInPlace);
+            checkComparator(set.comparator(), set, place, isInPlace);
         }
         if (value instanceof Optional<?> optional) {
             visit(optional.orElse(null), place, isInPlace, depth + 1);
@@ -117,8 +115,8 @@ final class StateStructure {
             visited = new IdentityHashMap<>();
         }
         Place first = visited.putIfAbsent(value, place);
-        if (first == null) {
-            return false;
+        if (first == null || isMessage) {
+            return first != null;
         }
         boolean isSameField = Objects.equals(place.link(), first.link());
         // Two plain fields with one collection are typical of a state that is copied.
@@ -127,7 +125,6 @@ final class StateStructure {
                 : (kind == Kind.CONTAINER && (isSameField || place.isElement() || first.isElement()))) {
             addFinding(
                     place.link(),
-                    isSameField || !isInPlace,
                     "refers to a mutable " + value.getClass().getSimpleName()
                             + " that the state reaches twice, and that would become two objects. Refer to it by an id or an index,"
                             + " or store a copy if the two need not change together");
@@ -145,30 +142,34 @@ final class StateStructure {
     }
 
     /** A plain set or map keeps the order, which is enough if it is only read. But a comparator of text affects lookups. */
-    private void checkComparator(
-            @Nullable Comparator<?> comparator, Set<?> keys, @Nullable Link via, boolean isInPlace) {
-        if (comparator == null || comparator.equals(Comparator.naturalOrder())) {
-            return;
-        }
+    private void checkComparator(@Nullable Comparator<?> comparator, Set<?> keys, Place place, boolean isInPlace) {
+        Link via = place.link();
         Class<?> declared = via == null ? SortedSet.class : via.field().getType();
         boolean losesOrder = SortedSet.class.isAssignableFrom(declared) || SortedMap.class.isAssignableFrom(declared);
+        if (comparator == null || comparator.equals(Comparator.naturalOrder())) {
+            if (isInPlace && !isMessage && !losesOrder && !place.isElement()) {
+                addFinding(
+                        via,
+                        "is sorted, but would not sort the entries that are added after a restart. Declare it as a SortedSet or a SortedMap");
+            }
+            return;
+        }
         boolean losesLookups = !comparator.equals(Comparator.reverseOrder())
                 && !keys.isEmpty()
                 && keys.iterator().next() instanceof String;
-        if (isInPlace || losesOrder || losesLookups) {
+        if (losesOrder || (!isMessage && (isInPlace || losesLookups))) {
             addFinding(
                     via,
-                    !isInPlace,
                     "has a comparator, which is not stored. Let a constructor or a setter copy the entries into a collection"
                             + " with that comparator, or declare a SortedSet or SortedMap in natural order");
         }
     }
 
-    private void addFinding(@Nullable Link via, boolean mayBeHarmless, String problem) {
+    private void addFinding(@Nullable Link via, String problem) {
         String place = via == null
                 ? "it"
                 : "the component " + via.field().getName() + " of "
                         + WireNames.displayName(via.field().getDeclaringClass());
-        findings.merge(new Loss(place + " " + problem, mayBeHarmless), 1, Integer::sum);
+        findings.merge(place + " " + problem, 1, Integer::sum);
     }
 }

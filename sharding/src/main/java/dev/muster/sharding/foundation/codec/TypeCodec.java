@@ -11,20 +11,22 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
-import dev.muster.membership.log.MutedThreads;
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.ReadBackComparison.Difference;
 import dev.muster.sharding.foundation.codec.RecordDeserializer.Mode;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
+import java.lang.reflect.Modifier;
+import java.net.URI;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Encodes and decodes the values of one type in the format of {@link WireCodec}. Instances should be reused, because
@@ -39,21 +41,13 @@ public final class TypeCodec {
     /** A value up to this size cannot contain a key, string or number that exceeds the limits of the parser. */
     private static final int MAX_UNVERIFIED_BYTES = 256;
 
-    private static final Logger LOG = OneLineLogger.of(TypeCodec.class);
-    private static final ClassValue<AtomicBoolean> HAS_WARNED_OF_ORDER = new ClassValue<>() {
-        @Override
-        protected AtomicBoolean computeValue(Class<?> type) {
-            return new AtomicBoolean();
-        }
-    };
-
     private final JavaType type;
     private final String description;
     private volatile @Nullable ObjectWriter writer;
     private volatile @Nullable ObjectReader reader;
     private volatile @Nullable ObjectWriter markingWriter;
-    private volatile @Nullable ValueShape shape;
     private volatile @Nullable Boolean hasBeans;
+    private volatile @Nullable Boolean hasSortedParts;
     private volatile @Nullable PlainValues plainValues;
     private volatile @Nullable PlainDecoder plainDecoder;
 
@@ -94,22 +88,6 @@ public final class TypeCodec {
         return ShapeBuilder.shapeOf(type, description);
     }
 
-    /** Parses encoded bytes, and pairs them with the shape of this codec's values. */
-    StoredPart parse(Cbor encoded) {
-        ValueShape cached = shape;
-        if (cached == null) {
-            synchronized (this) { // Records are compared by the identity of their shapes.
-                cached = shape == null ? buildShape() : shape;
-                shape = cached;
-            }
-        }
-        StoredPart part = StoredPart.of(cached, PresenceMarks.readTree(encoded));
-        if (hasBeans()) {
-            InitialNotes.expandKnownFields(part);
-        }
-        return part;
-    }
-
     /** Describes the type and the types that it contains. Fails like {@link #buildShape}. */
     public String describeSchema() {
         SchemaDescriber describer = new SchemaDescriber("");
@@ -131,7 +109,9 @@ public final class TypeCodec {
      * @throws UnserializableMessage if the value exceeds a limit or contains something that cannot be encoded
      */
     public Cbor encode(@Nullable Object value) {
-        return hasBeans() ? encodeForStorage(value) : encode(writer(), value, MAX_UNVERIFIED_BYTES);
+        return hasBeans()
+                ? encodeForStorage(value)
+                : requireSameOrder(value, encode(writer(), value, MAX_UNVERIFIED_BYTES));
     }
 
     /** Encodes a value that is known to be read back whole. */
@@ -139,14 +119,14 @@ public final class TypeCodec {
         return encode(writer(), value, Integer.MAX_VALUE);
     }
 
-    /** Encodes a request that is going to be sent, with its {@link PresenceMarks}. */
-    Cbor encodeWithMarks(Object request) {
+    /** Encodes a value with its {@link PresenceMarks}, for a reader that does not know the writer's schema. */
+    public Cbor encodeWithMarks(Object request) {
         ObjectWriter cached = markingWriter;
         if (cached == null) {
             cached = PresenceMarks.writerFor(type);
             markingWriter = cached;
         }
-        Cbor encoded = encode(cached, request, MAX_UNVERIFIED_BYTES);
+        Cbor encoded = requireSameOrder(request, encode(cached, request, MAX_UNVERIFIED_BYTES));
         return hasBeans() ? requireReadBackWhole(request, encoded) : encoded;
     }
 
@@ -158,7 +138,8 @@ public final class TypeCodec {
     public Cbor encodeForStorage(@Nullable Object value) {
         Cbor encoded = encodeReadable(value);
         if (!isPlain(value)) {
-            return requireReadBackWhole(value, encoded); // Decoding applies the limits of the parser.
+            // Decoding applies the limits of the parser.
+            return requireSameOrder(value, requireReadBackWhole(value, encoded));
         }
         assert isReadBackWhole(value, encoded) : description + " was wrongly taken for a plain value";
         return encoded;
@@ -185,7 +166,7 @@ public final class TypeCodec {
     boolean hasBeans() {
         Boolean cached = hasBeans;
         if (cached == null) {
-            cached = SchemaDescriber.containsBean(type, new HashSet<>());
+            cached = SchemaDescriber.containsBean(type);
             hasBeans = cached;
         }
         return cached;
@@ -214,31 +195,35 @@ public final class TypeCodec {
             throw new UnserializableMessage(description + " would not be read back whole: "
                     + (lost == null ? "it" : "the component " + lost.name() + " of " + lost.ownerName())
                     + " changes. If a constructor" + (hasBeans() ? " or a setter" : "")
-                    + " changes it each time, move that to a factory method. If it has a set"
+                    + " changes or reorders it each time, move that to a factory method. If it has a set"
                     + " or a map whose entries equals or compareTo does not distinguish, change that method or use a"
                     + " List");
         }
         return encoded;
     }
 
-    /** A constructor may reorder a list. That deserves a warning only if the new order does not stay. */
     private Optional<Difference> findLoss(@Nullable Object value, @Nullable Object copy) {
-        if (ReadBackComparison.findDifference(value, copy, false, hasBeans()).isEmpty()) {
-            return Optional.empty();
+        return ReadBackComparison.findDifference(value, copy, false, hasBeans());
+    }
+
+    /** A reader would get a sorted collection in its natural order. */
+    private Cbor requireSameOrder(@Nullable Object value, Cbor encoded) {
+        Boolean cached = hasSortedParts;
+        if (cached == null) {
+            cached = SchemaDescriber.contains(
+                    type,
+                    part -> part.isTypeOrSubTypeOf(SortedSet.class) || part.isTypeOrSubTypeOf(SortedMap.class),
+                    new HashSet<>());
+            hasSortedParts = cached;
         }
-        ReadBackComparison.findDifference(copy, decode(encodeReadable(copy)), false, hasBeans())
-                .filter(again -> ReadBackComparison.findDifference(value, copy, true, hasBeans())
-                        .isEmpty())
-                .map(Difference::component)
-                .filter(list -> !HAS_WARNED_OF_ORDER.get(list.owner()).getAndSet(true))
-                .ifPresent(list -> LOG.warn(
-                        MutedThreads.NEVER_MUTED,
-                        "The constructor of [{}] reorders its component [{}] each time it runs, so a stored value"
-                                + " is read back in another order. If the order matters, sort by a total order or"
-                                + " move that code to a factory method.",
-                        list.ownerName(),
-                        list.name()));
-        return ReadBackComparison.findDifference(value, copy, true, hasBeans());
+        if (cached && value != null) {
+            StateStructure.ofMessage(value)
+                    .findLoss(() -> Objects.requireNonNull(decode(encoded)))
+                    .ifPresent(loss -> {
+                        throw new UnserializableMessage(description + " would not be read back whole: " + loss);
+                    });
+        }
+        return encoded;
     }
 
     private Cbor encode(ObjectWriter objectWriter, @Nullable Object value, int maxUnverifiedBytes) {
@@ -274,6 +259,44 @@ public final class TypeCodec {
     public @Nullable Object decode(Cbor encoded) {
         Object value = tryDecodePlain(encoded);
         return value == PlainDecoder.UNDECODED ? decode(reader(), encoded) : value;
+    }
+
+    /**
+     * Is like {@link #decode}, but ignores only components that are empty or declared as dropped.
+     *
+     * @param isCanonical whether the bytes are a {@link CanonicalEncoding}, which omits the empty components
+     * @throws ReleaseMismatchException if another component has a value
+     */
+    public @Nullable Object decodeWhole(Cbor encoded, boolean isCanonical) {
+        Decoded decoded = read("", encoded);
+        Optional<UnreadComponent> unread = decoded.findIgnored(ignored -> (isCanonical || ignored.hasValue())
+                && !WireNames.droppedComponentsOf(ignored.owner())
+                        .contains(ignored.component().name()));
+        if (unread.isPresent()) {
+            throw new ReleaseMismatchException("another release has stored a value in the component "
+                    + unread.get().name() + " of " + unread.get().recordName()
+                    + ", which this release lacks; retry on that release, or "
+                    + unread.get().dropRemedy());
+        }
+        return decoded.valueEvenIfPartial();
+    }
+
+    /** Returns whether equal values are certain to have one {@link CanonicalEncoding}, whichever release wrote them. */
+    public boolean encodesEqualValuesAlike() {
+        return !SchemaDescriber.contains(type, TypeCodec::hasOwnEquality, new HashSet<>());
+    }
+
+    /** A URI ignores the case of some parts. The {@code equals} that the compiler gives a record is final. */
+    private static boolean hasOwnEquality(JavaType part) {
+        Class<?> raw = part.getRawClass();
+        return raw == URI.class
+                || Converters.find(part) != null
+                || !WireNames.droppedComponentsOf(raw).isEmpty()
+                || ((raw.isRecord() || BeanClass.isBean(raw))
+                        && Stream.of(raw.getMethods())
+                                .anyMatch(method -> method.getName().equals("equals")
+                                        && method.getDeclaringClass() != Object.class
+                                        && !(raw.isRecord() && Modifier.isFinal(method.getModifiers()))));
     }
 
     /** See {@link PlainDecoder#tryDecode}. */

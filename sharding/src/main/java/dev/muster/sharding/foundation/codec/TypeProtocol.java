@@ -1,14 +1,13 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
-import dev.muster.membership.log.MutedThreads;
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.RequestTypes.RequestType;
 import dev.muster.sharding.foundation.codec.UpcastRegistry.Downcast;
 import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.spi.StoresState;
 import java.util.HashSet;
 import java.util.List;
@@ -16,11 +15,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The protocol of one entity type: the allowlist of its requests, replies, events and state, with their codecs.
@@ -30,9 +27,6 @@ import org.slf4j.Logger;
  * and store these lines to compare releases, so their format must not change.
  */
 public final class TypeProtocol {
-    private static final Logger LOG = OneLineLogger.of(TypeProtocol.class);
-
-    private final AtomicBoolean hasWarnedOfSharing = new AtomicBoolean();
     private final String name;
     private final RequestTypes requests;
     private final Set<Class<?>> immutableRequests = new HashSet<>();
@@ -45,6 +39,8 @@ public final class TypeProtocol {
     private final Map<Class<?>, Downcast> downcasts;
     private final EntitySchema schema;
     private final Set<String> explicitNames;
+    private final List<Class<?>> beans;
+    private final List<String> protobufLines;
     private final boolean hasExplicitName;
     private final boolean isDurable;
     private final boolean isEventSourced;
@@ -105,8 +101,27 @@ public final class TypeProtocol {
                         schema, states, resolveStateType(EventSourcedEntity.class, entityClass), upcasts.applyVersion())
                 : null;
         this.explicitNames = Set.copyOf(describer.explicitNames());
+        this.beans = List.copyOf(describer.beans());
         this.hasExplicitName = WireNames.hasExplicitName(entityClass);
         protocolLines.addAll(describer.hashedLines());
+        this.protobufLines = describeProtobuf();
+        protocolLines.addAll(protobufLines);
+    }
+
+    private List<String> describeProtobuf() {
+        ProtobufPlaces places = new ProtobufPlaces();
+        events.forEachVersion((version, type) -> places.add("event:" + version, type));
+        states.forEachVersion((version, type) -> places.add("state:" + version, type));
+        for (RequestType type : requests.all()) {
+            places.add("request:" + type.name(), type.request().type());
+            places.add("reply:" + type.name(), type.reply().type());
+        }
+        return places.toLines(name);
+    }
+
+    /** Returns those of the protocol lines that describe Protobuf messages. */
+    public List<String> protobufLines() {
+        return protobufLines;
     }
 
     /** Returns the wire name of the entity type. */
@@ -174,6 +189,13 @@ public final class TypeProtocol {
         return schema.findUnreadableNewVersions(readerSchema).stream()
                 .filter(baseName -> !withDowncast.contains(baseName))
                 .toList();
+    }
+
+    /** Returns whether a bean gives a component an initial value that depends on the clock or on chance. */
+    public boolean hasChangingInitialValue(UnreadComponent component) {
+        return beans.stream()
+                .filter(bean -> WireNames.nameOf(bean).equals(component.recordName()))
+                .anyMatch(bean -> BeanClass.of(bean).hasChangingInitialValue(component.name()));
     }
 
     /** Returns whether the name of the entity type is set explicitly with {@code @Wire}. */
@@ -309,6 +331,12 @@ public final class TypeProtocol {
         }
         Function<Object, Object> upcast = requestType.upcast();
         return upcast == null ? value : applyRequestUpcast(encoded.name(), value, upcast);
+    }
+
+    /** Decodes a request, which need not be encoded, as its own version and with a report. */
+    public Decoded readRequest(Object request) {
+        EncodedValue encoded = request instanceof EncodedValue sent ? sent : encodeRequest(request);
+        return requests.getByWireName(encoded).request().read(encoded.name(), encoded.cbor());
     }
 
     private Object applyRequestUpcast(String legacyName, Object legacy, Function<Object, Object> upcast) {
@@ -494,18 +522,12 @@ public final class TypeProtocol {
         if (hasMutableState) {
             StateStructure.of(value, isChangedInPlace)
                     .findLoss(() -> decodeState(encoded).valueEvenIfPartial())
-                    .ifPresent(this::onLoss);
+                    .ifPresent(loss -> {
+                        throw new UnserializableMessage(
+                                "the state of " + name + " would not be read back whole: " + loss);
+                    });
         }
         return encoded;
-    }
-
-    /** A skipped snapshot only costs time, but a refused save would break a program that does not rely on the structure. */
-    private void onLoss(StateStructure.Loss loss) {
-        if (!(isDurable && loss.mayBeHarmless())) {
-            throw new UnserializableMessage("the state of " + name + " would not be read back whole: " + loss.text());
-        } else if (!hasWarnedOfSharing.getAndSet(true)) {
-            LOG.warn(MutedThreads.NEVER_MUTED, "In the state of [{}], {}", name, loss.text());
-        }
     }
 
     public EncodedValue encodeState(Object value) {
@@ -519,26 +541,6 @@ public final class TypeProtocol {
     /** Encodes a state only to show, measure or compare it, so it need not be read back whole. */
     public EncodedValue encodeStateUnchecked(Object value) {
         return states.encodeCurrent(name, value, TypeCodec::encodeReadable);
-    }
-
-    /** Returns whether two states have the same content, whatever their {@code equals} does; false if one cannot be encoded. */
-    public boolean isSameState(Object first, Object second) {
-        try {
-            return parseState(encodeStateUnchecked(first))
-                    .knownContent()
-                    .equals(parseState(encodeStateUnchecked(second)).knownContent());
-        } catch (UnserializableMessage neverStored) {
-            return false;
-        }
-    }
-
-    /** Returns whether the record with a wire name is part of Muster's own state of a process. */
-    public boolean isBuiltInRecord(String recordName) {
-        return process != null && process.ownsRecord(recordName);
-    }
-
-    StoredPart parseState(EncodedValue stored) {
-        return states.parse(stored);
     }
 
     /** Returns whether the upcast of a downcast event, or of the state of a durable entity, gives the original back. */
@@ -564,6 +566,11 @@ public final class TypeProtocol {
      */
     public Decoded readExactly(EncodedValue stored) {
         return (isEventSourced ? events : states).readExactly(stored);
+    }
+
+    /** Decodes a stored event, or the stored state of a durable entity, as its own version. */
+    public Decoded readWithoutUpcast(EncodedValue stored) {
+        return (isEventSourced ? events : states).read(stored);
     }
 
     /** Does the same as {@link #readExactly} for a stored request that this release has. */

@@ -5,26 +5,29 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
-import dev.muster.membership.log.MutedThreads;
-import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.Conversion;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
 
-/** Warns about the annotations of Jackson 2 and 3 on a class that have no effect in Muster. Thread safe. */
+/**
+ * Refuses JSON for a class with annotations of Jackson 2 or 3 that have no effect in Muster, because one of them may
+ * mask or validate a value. Thread safe.
+ */
 final class UnusedAnnotations {
-    private static final Logger LOG = OneLineLogger.of(UnusedAnnotations.class);
 
     /** These are honored on every class, or do not affect the meaning of JSON. */
     private static final Set<String> ACCEPTED = Set.of(
@@ -37,39 +40,71 @@ final class UnusedAnnotations {
             "JsonPropertyOrder",
             "JsonPropertyDescription",
             "JsonClassDescription",
+            "JsonManagedReference",
+            "JsonBackReference",
             "JacksonAnnotationsInside");
+
+    private static final Set<String> ONLY_FOR_WRITING = Set.of(
+            "JsonSerialize",
+            "JsonInclude",
+            "JsonValue",
+            "JsonKey",
+            "JsonRawValue",
+            "JsonGetter",
+            "JsonAnyGetter",
+            "JsonFilter",
+            "JsonAppend");
+
+    private static final Set<String> ONLY_FOR_READING = Set.of(
+            "JsonDeserialize",
+            "JsonCreator",
+            "JsonAlias",
+            "JsonSetter",
+            "JsonAnySetter",
+            "JsonPOJOBuilder",
+            "JsonEnumDefaultValue",
+            "JsonMerge",
+            "JacksonInject");
 
     private static final Set<String> ACCEPTED_ON_BEANS =
             Set.of("JsonCreator", "JsonGetter", "JsonSetter", "JsonNaming", "JsonPOJOBuilder");
 
-    private static final ClassValue<AtomicBoolean> IS_CHECKED = new ClassValue<>() {
+    private static final ClassValue<Map<JsonDirection, Set<String>>> CACHE = new ClassValue<>() {
         @Override
-        protected AtomicBoolean computeValue(Class<?> type) {
-            return new AtomicBoolean();
+        protected Map<JsonDirection, Set<String>> computeValue(Class<?> type) {
+            return Stream.of(JsonDirection.values())
+                    .collect(Collectors.toMap(direction -> direction, direction -> find(type, direction)));
         }
     };
 
     private final Class<?> type;
+    private final JsonDirection direction;
     private final SortedSet<String> found = new TreeSet<>();
 
-    private UnusedAnnotations(Class<?> type) {
+    private UnusedAnnotations(Class<?> type, JsonDirection direction) {
         this.type = type;
+        this.direction = direction;
     }
 
-    static void warnOnce(Class<?> type) {
-        Set<String> unused = IS_CHECKED.get(type).getAndSet(true) ? Set.of() : find(type);
+    /** Throws {@link IllegalArgumentException} if an annotation would change a class's JSON in one direction. */
+    static void requireNone(Class<?> type, JsonDirection direction) {
+        Set<String> unused = Objects.requireNonNull(CACHE.get(type).get(direction));
         if (!unused.isEmpty()) {
-            LOG.warn(
-                    MutedThreads.NEVER_MUTED,
-                    "Muster does not apply these annotations of [{}]: {}. Its JSON for this class may differ from Jackson's. If callers depend on them, expose a separate class or use your own controller.",
-                    type.getName(),
-                    String.join(", ", unused));
+            throw new IllegalArgumentException(type.getName() + " cannot be "
+                    + (direction == JsonDirection.REPLY ? "sent as" : "read from")
+                    + " JSON, because Muster does not apply these annotations: " + String.join(", ", unused)
+                    + ". Remove them, expose a separate class, or use your own mapper in a route or a controller");
         }
     }
 
-    static Set<String> find(Class<?> type) {
-        UnusedAnnotations search = new UnusedAnnotations(type);
-        supertypesOf(type).forEach(search::inspectClass);
+    static Set<String> find(Class<?> type, JsonDirection direction) {
+        UnusedAnnotations search = new UnusedAnnotations(type, direction);
+        ObjectMapper mapper =
+                Mappers.declarationsFor(type).find(type) instanceof Conversion.Bean bean ? bean.mapper() : null;
+        supertypesOf(type)
+                .flatMap(owner -> Stream.concat(
+                        Stream.of(owner), Stream.ofNullable(mapper == null ? null : mapper.findMixInClassFor(owner))))
+                .forEach(search::inspectClass);
         return search.found;
     }
 
@@ -109,6 +144,10 @@ final class UnusedAnnotations {
     private void inspect(AnnotatedElement element, String place) {
         for (Annotation annotation : element.getDeclaredAnnotations()) {
             Class<?> kind = annotation.annotationType();
+            if ((direction == JsonDirection.REPLY ? ONLY_FOR_READING : ONLY_FOR_WRITING)
+                    .contains(kind.getSimpleName())) {
+                continue;
+            }
             if (kind.getName().startsWith("tools.jackson.")) {
                 found.add("Jackson 3's @" + kind.getSimpleName() + " on " + place);
             } else if (kind.getName().startsWith("com.fasterxml.jackson.")) {
@@ -123,11 +162,12 @@ final class UnusedAnnotations {
     /** Returns the attribute that has no effect, or an empty text if the whole annotation has none. */
     private Optional<String> findUnusedPart(Annotation annotation, String place) {
         boolean isBean = BeanClass.isBean(type);
+        boolean isRead = direction == JsonDirection.REQUEST;
         if (annotation instanceof JsonProperty property && !isBean && !isWireName(property.value(), place)) {
             return Optional.of("(\"" + property.value() + "\")");
-        } else if (annotation instanceof JsonProperty property && property.required() && !isRequired(place)) {
+        } else if (isRead && annotation instanceof JsonProperty property && property.required() && !isRequired(place)) {
             return Optional.of("(required)");
-        } else if (annotation instanceof JsonIgnoreProperties ignorals && ignorals.ignoreUnknown()) {
+        } else if (isRead && annotation instanceof JsonIgnoreProperties ignorals && ignorals.ignoreUnknown()) {
             return Optional.of("(ignoreUnknown)");
         } else if (annotation instanceof JsonSetter setter
                 && (setter.nulls() != Nulls.DEFAULT || setter.contentNulls() != Nulls.DEFAULT)) {

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -194,17 +195,16 @@ final class VersionedCodec {
         return decoded.withValue(current);
     }
 
-    /** Parses a value of a version that this release has, without upcasting it. */
-    StoredPart parse(EncodedValue stored) {
-        return Objects.requireNonNull(byName.get(stored.name())).decoder().parse(stored.cbor());
-    }
-
     /** Returns whether decoding and upcasting {@code legacy} gives the value back that {@code current} encodes. */
     boolean restores(EncodedValue legacy, EncodedValue current) {
         Version registered = Objects.requireNonNull(byName.get(current.name()));
         Object restored = decodeAndUpcast(legacy).valueEvenIfPartial();
         return registered.type().getRawClass().isInstance(restored)
                 && registered.encoder().encodesTo(registered.wrap(restored), current.cbor());
+    }
+
+    void forEachVersion(BiConsumer<String, JavaType> action) {
+        byName.forEach((name, version) -> action.accept(name, version.type()));
     }
 
     boolean hasVersion(String name) {

@@ -87,6 +87,11 @@ public final class WireNames {
         return wire == null ? Set.of() : new TreeSet<>(List.of(wire.dropped()));
     }
 
+    static Set<String> expendableComponentsOf(Class<?> type) {
+        Wire wire = type.getAnnotation(Wire.class);
+        return wire == null ? Set.of() : new TreeSet<>(List.of(wire.expendable()));
+    }
+
     /** Returns the version from the {@link Wire} annotation of a class, or of the type that it is converted to. The default is 1. */
     static int versionOf(Class<?> type) {
         Wire wire = type.getAnnotation(Wire.class);

@@ -12,6 +12,7 @@ import dev.muster.sharding.foundation.codec.TypeCodec;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,15 +69,16 @@ public final class JsonCodec {
             Map.entry("Locale", "en-US"));
 
     private final TypeCodec codec;
-    private final ValueShape requestShape;
-    private final ValueShape replyShape;
+    private final ValueShape stored;
+
+    /** A type may have annotations that rule out only the direction in which it is not used. */
+    private final Map<JsonDirection, ValueShape> shapes = new ConcurrentHashMap<>();
+
     private final KotlinInitBlocks initBlocks;
 
     public JsonCodec(TypeCodec codec) {
         this.codec = codec;
-        ValueShape stored = codec.buildShape();
-        this.requestShape = ExposedShapes.of(stored, JsonDirection.REQUEST);
-        this.replyShape = ExposedShapes.of(stored, JsonDirection.REPLY);
+        this.stored = codec.buildShape();
         this.initBlocks = new KotlinInitBlocks(codec);
     }
 
@@ -85,8 +87,9 @@ public final class JsonCodec {
         return Objects.requireNonNull(EXAMPLES.get(text.type().getSimpleName()));
     }
 
+    /** @throws IllegalArgumentException if the type has an annotation of Jackson that Muster does not apply */
     public ValueShape shape(JsonDirection direction) {
-        return direction == JsonDirection.REQUEST ? requestShape : replyShape;
+        return shapes.computeIfAbsent(direction, first -> ExposedShapes.of(stored, direction));
     }
 
     /** Encodes a value as one line of UTF-8. Throws {@link UnserializableMessage} if it cannot be encoded. */
@@ -96,7 +99,8 @@ public final class JsonCodec {
 
     /** Decodes a request, which must match the type exactly. Throws {@link InvalidJsonException} if it does not. */
     public Object readStrictly(byte[] json) {
-        Object value = decode(JsonToCbor.convert(requestShape, JsonTree.parse(json, MAX_REQUEST_DEPTH), true), true);
+        Object value = decode(
+                JsonToCbor.convert(shape(JsonDirection.REQUEST), JsonTree.parse(json, MAX_REQUEST_DEPTH), true), true);
         if (value == null) {
             throw new InvalidJsonException(JsonPath.ROOT, "must not be null");
         }
@@ -110,7 +114,8 @@ public final class JsonCodec {
 
     /** Decodes a reply, which may have unknown or missing components because it may come from another release. */
     public @Nullable Object readLeniently(byte[] json) {
-        return decode(JsonToCbor.convert(replyShape, JsonTree.parse(json, MAX_REPLY_DEPTH), false), false);
+        return decode(
+                JsonToCbor.convert(shape(JsonDirection.REPLY), JsonTree.parse(json, MAX_REPLY_DEPTH), false), false);
     }
 
     /** Runs the application's constructors, and the methods that sets and maps call, which may throw anything. */

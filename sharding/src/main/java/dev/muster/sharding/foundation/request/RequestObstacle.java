@@ -49,7 +49,7 @@ public enum RequestObstacle {
     STORE_FAILED(Fate.WAITS, Fate.REFUSED),
 
     /**
-     * Some release cannot read the request or its result, or has stalled a consumer whose events the request would erase.
+     * Some release cannot read the request, its result or the entity's data, or has stalled a consumer whose events the request would erase.
      * The sender repeats an ask until its timeout.
      */
     ROLLOUT(Fate.WAITS, Fate.REFUSED),

@@ -28,18 +28,6 @@ public record DataRisk(
         EXCLUSIVE
     }
 
-    /** Returns the risk of rolling back to a release that lacks a component in the elements of a state. */
-    public static DataRisk ofNewerComponent(String typeName, UnreadComponent component) {
-        Incompatibility incompatibility = new Incompatibility(
-                Incompatibility.Severity.SOME_VALUES,
-                "component " + component.name() + " of " + component.recordName()
-                        + " is not read, and cannot be kept when an element with it changes",
-                "to give up its values, " + component.dropRemedy());
-        ComponentReplacement loss =
-                new ComponentReplacement(component.recordName(), component.name(), component.recordName(), "");
-        return new DataRisk(typeName, false, component.storedName(), Kind.AVOIDABLE, incompatibility, loss, null);
-    }
-
     /** Returns whether both risks concern the same values. Their remedies may differ. */
     public boolean isSameAs(DataRisk other) {
         return storedName.equals(other.storedName)

@@ -406,33 +406,12 @@ public final class EntitySchema {
                         && change.dropped().contains(component.name()));
     }
 
-    /** Returns the names of all components that a record of this release declares as dropped. */
-    public SortedSet<String> droppedNames() {
-        SortedSet<String> names = new TreeSet<>();
-        declaredChanges.forEach(change -> names.addAll(change.dropped()));
-        return names;
-    }
-
-    /** Returns whether a durable state can contain the record within an element of a list, a set or an array. */
-    public boolean isInElementOfState(String recordName) {
-        SortedSet<String> reachable = new TreeSet<>();
-        states.values().forEach(type -> collectReachableTypes(type, reachable));
-        Stream<SchemaType> components = reachable.stream()
-                .flatMap(name -> recordVariants(name).stream())
-                .flatMap(record -> record.values().stream());
-        SortedSet<String> inElements = new TreeSet<>();
-        Stream.concat(states.values().stream(), components).forEach(type -> collectElementTypes(type, inElements));
-        return !isEventSourced() && inElements.contains(recordName);
-    }
-
-    private void collectElementTypes(SchemaType type, SortedSet<String> found) {
-        for (SchemaType argument : type.arguments()) {
-            if (type.isSequence()) {
-                collectReachableTypes(argument, found);
-            } else {
-                collectElementTypes(argument, found);
-            }
-        }
+    /** Returns the components that this release lets other releases ignore. */
+    public List<Waiver> expendableComponents() {
+        return declaredChanges.stream()
+                .flatMap(change ->
+                        change.expendable().stream().map(name -> new Waiver(name, change.recordName(), Waiver.ANY)))
+                .toList();
     }
 
     /** Returns whether this release declares the change that an earlier reader sees as the given replacement. */

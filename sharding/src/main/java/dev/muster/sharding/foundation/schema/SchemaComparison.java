@@ -3,6 +3,7 @@ package dev.muster.sharding.foundation.schema;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.foundation.schema.Incompatibility.Severity;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -44,7 +45,7 @@ public final class SchemaComparison {
     /** The components that the records in the current value have lost or gained. */
     private final List<ComponentChange> componentChanges = new ArrayList<>();
 
-    private final Overlap overlap = new Overlap(new TreeSet<>(), new TreeSet<>());
+    private final Overlap overlap = new Overlap(new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
     /** Selects the types of a schema that the current value can contain. */
     private UnaryOperator<EntitySchema> typesInValue = UnaryOperator.identity();
 
@@ -105,13 +106,37 @@ public final class SchemaComparison {
      * The components in the writer's events or state that the reader's records lack.
      *
      * @param nullable those of them that are not primitive
+     * @param certain those of them that no confusion of two types with one name can explain
      */
-    public record Overlap(SortedSet<UnreadComponent> unread, SortedSet<UnreadComponent> nullable) {}
+    public record Overlap(
+            SortedSet<UnreadComponent> unread,
+            SortedSet<UnreadComponent> nullable,
+            SortedSet<UnreadComponent> certain) {}
 
     public static Overlap findOverlap(EntitySchema writer, EntitySchema reader) {
         SchemaComparison comparison = new SchemaComparison(writer, reader, name -> false);
         comparison.collectRisks();
         return comparison.overlap;
+    }
+
+    static Overlap findOverlapInReplies(EntitySchema writer, EntitySchema reader) {
+        SchemaComparison comparison = new SchemaComparison(writer, reader, name -> true);
+        writer.readableRequestNames().forEach(comparison::findRisksInReply);
+        return comparison.overlap;
+    }
+
+    /** Describes each stored component that the reader has removed without declaring it as dropped. */
+    public static List<String> findUndeclaredRemovals(
+            EntitySchema writer, EntitySchema reader, Collection<Waiver> waivers) {
+        return findOverlap(writer, reader).certain().stream()
+                .filter(component -> !reader.declaresDropOf(component))
+                .filter(component -> waivers.stream().noneMatch(waiver -> waiver.covers(component, Waiver.ANY)))
+                .map(component -> reader.typeName() + ": the stored component " + component.name() + " of "
+                        + component.recordName() + " is not read; if it was renamed, write @Wire(\"" + component.name()
+                        + "\") before its successor; if this is a fix of an earlier release, add the"
+                        + " component; to give up its values, " + component.dropRemedy())
+                .distinct()
+                .toList();
     }
 
     /** Returns the unread components of all values that this comparison has covered. */
@@ -122,10 +147,8 @@ public final class SchemaComparison {
     /**
      * Returns the risks in the snapshots of an event-sourced type. They apply only to entities whose events have been
      * deleted, because any other can compute its state again.
-     *
-     * @param isRollback whether the writer is the newer release, so that the reader must not ignore its components
      */
-    public List<DataRisk> findRisksInSnapshots(boolean isRollback) {
+    public List<DataRisk> findRisksInSnapshots() {
         findings.clear();
         if (writer.isEventSourced()
                 && reader.isEventSourced()
@@ -148,7 +171,7 @@ public final class SchemaComparison {
                     });
         }
         overlap.unread().stream()
-                .filter(component -> isRollback && !reader.declaresDropOf(component))
+                .filter(component -> !reader.declaresDropOf(component))
                 .forEach(component -> report(
                         Severity.SOME_VALUES,
                         "component " + component.name() + " of " + component.recordName() + " in the state is not read",
@@ -433,6 +456,9 @@ public final class SchemaComparison {
             if (storedName != null && !read.contains(name)) {
                 UnreadComponent component = new UnreadComponent(storedName, recordName, name);
                 overlap.unread().add(component);
+                if (maxKind != DataRisk.Kind.UNLIKELY) {
+                    overlap.certain().add(component);
+                }
                 if (!ScalarTypes.isPrimitive(type.name())) {
                     overlap.nullable().add(component);
                 }
@@ -635,11 +661,13 @@ public final class SchemaComparison {
         int before = findings.size();
         int changesBefore = componentChanges.size();
         Set<String> visited = Set.copyOf(visitedTypePairs);
+        Set<UnreadComponent> certain = Set.copyOf(overlap.certain());
         comparison.run();
         int count = findings.size() - before;
         findings.subList(before, findings.size()).clear();
         componentChanges.subList(changesBefore, componentChanges.size()).clear();
         visitedTypePairs.retainAll(visited);
+        overlap.certain().retainAll(certain);
         return count;
     }
 

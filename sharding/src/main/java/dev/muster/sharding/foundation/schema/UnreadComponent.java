@@ -10,13 +10,18 @@ import java.util.Comparator;
  */
 public record UnreadComponent(String storedName, String recordName, String name)
         implements Comparable<UnreadComponent> {
+    /** Starts the name of a Protobuf field or constant, which has only a number. */
+    static final String NUMBER_MARK = "#";
+
     private static final Comparator<UnreadComponent> ORDER = Comparator.comparing(UnreadComponent::storedName)
             .thenComparing(UnreadComponent::recordName)
             .thenComparing(UnreadComponent::name);
 
     /** Returns the declaration with which a release gives up the values of this component. */
     public String dropRemedy() {
-        return "write @Wire(dropped = \"" + name + "\") on " + recordName;
+        return name.startsWith(NUMBER_MARK)
+                ? "reserve the number " + name.substring(NUMBER_MARK.length()) + " in " + recordName
+                : "write @Wire(dropped = \"" + name + "\") on " + recordName;
     }
 
     @Override

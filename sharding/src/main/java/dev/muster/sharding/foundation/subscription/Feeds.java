@@ -67,7 +67,8 @@ public final class Feeds {
         V event = (V) decoded.valueEvenIfPartial();
         return event == null
                         || target.rollout()
-                                .findNewerInEvent(target.protocol(), decoded)
+                                .unreadValues()
+                                .find(target.protocol(), target.entityName().id(), decoded)
                                 .isPresent()
                 ? new Update.Gap<>(position, Update.GapReason.UNREADABLE)
                 : new Update.Item<>(position, event);

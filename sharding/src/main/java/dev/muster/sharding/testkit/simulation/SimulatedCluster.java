@@ -130,8 +130,8 @@ public final class SimulatedCluster implements AutoCloseable {
                 .all()
                 .forEach(type -> node.protocols()
                         .rollout(type.name())
-                        .setComponentHistory(contract.componentHistory(
-                                type.schema(), node.protocols().all())));
+                        .unreadValues()
+                        .update(contract.componentHistory(type), contract.waiversOf(type.name())));
         memberNames.put(lastUid, node.name());
         return node;
     }
@@ -238,6 +238,7 @@ public final class SimulatedCluster implements AutoCloseable {
     public void switchTo(SimulatedApplication release) {
         SimulatedNode testNode = newMember(SimulatedNode.TEST_INDEX, release); // Validates it.
         contract = contract.settleTo(testNode().protocols().all())
+                .withJoinedTypes(testNode().protocols().all())
                 .settleTo(testNode.protocols().all());
         testNode().gateways().stream()
                 .filter(gateway -> testNode.gateway(gateway.protocol().name()) == null)

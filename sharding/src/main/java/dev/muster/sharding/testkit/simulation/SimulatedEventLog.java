@@ -69,8 +69,8 @@ public final class SimulatedEventLog {
         return node.typeContextOf(type).rollout().deletionHold();
     }
 
-    public Object decodeEvent(Class<?> type, Object stored) {
-        return node.typeContextOf(type).createStorage().decodeEvent(stored);
+    public Object decodeEvent(Class<?> type, String entityId, Object stored) {
+        return node.typeContextOf(type).createStorage().readEvent(entityId, stored);
     }
 
     /** Returns the elements after a position, without latency or faults. */

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -64,7 +65,8 @@ class CanariesTest {
         assertThat(use(Changed.class, () -> new Changed(applied), new Changed.Use(), 1))
                 .isEqualTo(136);
         assertThat(applied).hasValueLessThanOrEqualTo(11);
-        assertThat(use(First.class, First::new, new First.Use(), 1)).isEqualTo(137);
+        assertThatThrownBy(() -> use(First.class, First::new, new First.Use(), 1))
+                .hasMessageContaining("a value in the component fee of Data");
     }
 
     @Test
@@ -162,6 +164,7 @@ class CanariesTest {
         }
 
         interface Billing {
+            @Wire(dropped = "note")
             record Data(String iban) {}
         }
 

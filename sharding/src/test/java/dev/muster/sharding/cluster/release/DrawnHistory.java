@@ -47,7 +47,7 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
  * Plays rollouts, canaries and rollbacks of a {@link DrawnLineage} on one store. Each acknowledged value must reach
- * recovery, a view and a consumer unchanged. A release or a write may be refused instead, and a consumer may wait until
+ * recovery, a view and a consumer unchanged. A release or a write may be refused instead, and any reader may wait until
  * the newest release serves. Handlers also replace records, and no reader may find a value that the last write of its
  * record did not have. Neither retention nor an erasure may delete an event that the consumer has had to wait for.
  */
@@ -133,7 +133,9 @@ final class DrawnHistory implements AutoCloseable {
                 .isPresent();
         boolean stopsAll = isExclusive || (finishes && random.nextInt(4) == 0);
         StoredDataCheck check = new StoredDataCheck(() -> store, protocols);
-        Optional<String> refusal = check.findLoss(searchedRisks)
+        Optional<String> refusal = contracts.current.findAmbiguousChanges(protocols).stream()
+                .findFirst()
+                .or(() -> check.findLoss(searchedRisks))
                 .or(() -> check.findLostSnapshot(contracts.current, type -> storage == Storage.TRIMMED_EVENTS));
         if (refusal.isPresent()) {
             trace.append(" refused: ").append(refusal.get());
@@ -217,7 +219,9 @@ final class DrawnHistory implements AutoCloseable {
             count("erasure");
             acknowledged.keySet().removeIf(key -> idOf(key).equals(id));
         } else {
-            require(isConsumerHeld, "an erasure waits although no release has stalled the consumer");
+            require(
+                    isConsumerHeld || running.index < newestServed,
+                    "an erasure waits although no release has stalled the consumer");
         }
     }
 
@@ -272,7 +276,9 @@ final class DrawnHistory implements AutoCloseable {
     private void replace(String key) {
         Compiled release = running.compiled;
         DrawnType root = release.edition().root();
-        Parts previous = (Parts) readView(key);
+        if (!(readView(key) instanceof Parts previous)) {
+            return;
+        }
         Object object = Stream.generate(() -> release.values().toObject(root, DrawnValue.draw(root, replacements)))
                 .limit(20)
                 .filter(drawn -> DrawnValue.replaces((Parts) valueOf(drawn), previous))
@@ -318,21 +324,33 @@ final class DrawnHistory implements AutoCloseable {
         } else {
             Map<?, ?> all = (Map<?, ?>)
                     ask(idOf(key), running.compiled.newRequest("Get")).orElse(null);
-            require(all != null, "the entity does not start");
-            requireSame(acknowledged.get(key), valueOf(all.get(key)), Reader.STATE, key + " in the entity");
+            if (all == null) {
+                require(running.index < newestServed, "the entity does not start");
+                count("stopped entity");
+            } else {
+                requireSame(acknowledged.get(key), valueOf(all.get(key)), Reader.STORED, key + " in the entity");
+            }
         }
         readView(key);
     }
 
-    /** Checks and returns the value that a view gets. */
+    /** Checks and returns the value that a view gets, or null if it has to wait for a newer release. */
     private Object readView(String key) {
-        Object state = new CommittedStates(context())
-                .read(idOf(key), new ViewSource(), null, version -> {})
-                .state();
+        Object state;
+        try {
+            state = new CommittedStates(context())
+                    .read(idOf(key), new ViewSource(), null, version -> {})
+                    .state();
+        } catch (IllegalStateException | UnserializableMessage refused) {
+            require(
+                    running.index < newestServed && refused.getMessage().contains("a newer release"),
+                    "the view fails: " + refused);
+            return null;
+        }
         Object row = state instanceof CommittedStates.StartedWorkflow workflow
                 ? DrawnValue.componentOf(workflow.plan(), 0)
                 : ((Map<?, ?>) DrawnValue.componentOf(state, 0)).get(key);
-        requireSame(acknowledged.get(key), valueOf(row), Reader.STATE, key + " in the view");
+        requireSame(acknowledged.get(key), valueOf(row), Reader.STORED, key + " in the view");
         return valueOf(row);
     }
 
@@ -344,7 +362,7 @@ final class DrawnHistory implements AutoCloseable {
                 if (entry.payload() instanceof StoredEvent stored) {
                     Object event;
                     try {
-                        event = context().createStorage().decodeEvent(stored);
+                        event = context().createStorage().readEvent(id.substring(id.indexOf('|') + 1), stored);
                     } catch (UnserializableMessage waits) {
                         trace.append("\n    the consumer waits: ").append(waits.getMessage());
                         count("waiting consumer");
@@ -356,7 +374,7 @@ final class DrawnHistory implements AutoCloseable {
                     requireSame(
                             eventValues.get(key),
                             valueOf(DrawnValue.componentOf(event, 1)),
-                            Reader.CONSUMER,
+                            Reader.STORED,
                             key + " in the consumer");
                 }
                 consumerOffsets.put(id, entry.sequenceNr());
@@ -367,11 +385,9 @@ final class DrawnHistory implements AutoCloseable {
         return true;
     }
 
-    /** A state may lack a newer release's value for now. The others get only one chance. */
     private enum Reader {
-        STATE,
         HANDLER,
-        CONSUMER
+        STORED
     }
 
     private void requireSame(Object written, Object read, Reader reader, String where) {
@@ -406,7 +422,7 @@ final class DrawnHistory implements AutoCloseable {
                 } else if (after.byKey().containsKey(key)) {
                     requireSame(part, after.byKey().get(key), reader, where + "." + key);
                 } else {
-                    require(reader == Reader.STATE || isNoValue(part), where + "." + key + " has lost " + part);
+                    require(isNoValue(part), where + "." + key + " has lost " + part);
                 }
             }
         } else {

@@ -36,7 +36,8 @@ class ReleaseHistoriesTest {
                             "late rollback",
                             "refused rollback",
                             "write that waits",
-                            "refused change of an element");
+                            "refused hotfix",
+                            "stopped entity");
         }
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.*;
+import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.startup.StoredDataCheck;
 import dev.muster.sharding.cluster.release.ReleaseLineage.Change;
 import dev.muster.sharding.cluster.release.ReleaseLineage.Edition;
@@ -23,10 +24,12 @@ import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Plays rollouts, canaries and rollbacks of a {@link ReleaseLineage} on one store, with the production code for
- * admission, the contract and storage. The model is the application's own: the sums of all acknowledged amounts.
+ * admission, the contract and storage. The model is the application's own: the sums of all acknowledged amounts. A
+ * release that lacks one of them has to refuse the entity, and any other has to answer like the model.
  */
 final class ReleaseHistory implements AutoCloseable {
     private static final Config CONFIG = ConfigFactory.defaultReference();
@@ -79,8 +82,7 @@ final class ReleaseHistory implements AutoCloseable {
                 case 2 -> random.nextInt(releases.size());
                 default -> successorOf(settled.index);
             };
-            // A release that lacks a component and has never run here is not a rollback. It removes the component.
-            if (index == GIVING_UP ? settled.index <= 2 : index >= settled.index || releases.get(index).hasSettled) {
+            if (index != GIVING_UP || settled.index <= 2) {
                 deploy(releases.get(index), random.nextInt(3) > 0);
             }
         }
@@ -106,14 +108,15 @@ final class ReleaseHistory implements AutoCloseable {
         trace.append("\ndeploy ").append(next.edition().name()).append(finishes ? "" : " as a canary");
         List<TypeProtocol> protocols = next.protocols();
         List<DataRisk> risks = contracts.current.findRisks(protocols);
-        Optional<String> refusal =
-                new StoredDataCheck(() -> new SimulatedStoreView(cluster), protocols).findLoss(risks);
+        Optional<String> refusal = contracts.current.findAmbiguousChanges(protocols).stream()
+                .findFirst()
+                .or(() -> new StoredDataCheck(() -> new SimulatedStoreView(cluster), protocols).findLoss(risks));
         if (refusal.isPresent()) {
             trace.append(" refused: ").append(refusal.get());
             require(
                     next.index != settled.index + 1 || next.index < newestServed || next.index == GIVING_UP,
                     "the next release is refused");
-            count(next.index < settled.index ? "refused rollback" : "refused");
+            count(next.index >= settled.index ? "refused" : next.hasSettled ? "refused rollback" : "refused hotfix");
             return false;
         }
         Release previous = settled;
@@ -122,10 +125,7 @@ final class ReleaseHistory implements AutoCloseable {
                 .findExclusiveRisk(protocols, Set.of("" + previous.index))
                 .isPresent();
         newestServed = next.index == GIVING_UP ? newestServed : Math.max(newestServed, next.index);
-        // A removed component is kept during the rollout where it has a certain place.
-        if (!next.type.type().name().matches("Wallet|Payout") || next.edition().declaresDrop()) {
-            givenUp.addAll(next.edition().removed());
-        }
+        givenUp.addAll(next.edition().removed());
         searchedRisks = risks;
         if (!isExclusive) {
             for (int move = random.nextInt(3); move >= 0; move--) {
@@ -208,12 +208,8 @@ final class ReleaseHistory implements AutoCloseable {
                                     .anyMatch(other -> !releases.get(Integer.parseInt(other))
                                             .edition()
                                             .storesCents()));
-            boolean changesNewerElement = type.type().name().equals("Cart") && !isRemoval && hasNewerValue(sums, key);
-            boolean convertsNewerValue = type.type().name().equals("Wallet")
-                    && edition.storesCents()
-                    && keysOf(type).stream().anyMatch(any -> hasNewerValue(sums, any));
-            require(awaitsRollout || changesNewerElement || convertsNewerValue, "the write is refused");
-            count(changesNewerElement ? "refused change of an element" : "write that waits");
+            require(awaitsRollout || hasUnreadValue(sums), "the write is refused");
+            count(hasUnreadValue(sums) ? "stopped entity" : "write that waits");
         } else if (isRemoval) {
             sums.keySet().removeIf(name -> name.startsWith(key + "."));
         } else {
@@ -221,12 +217,19 @@ final class ReleaseHistory implements AutoCloseable {
         }
     }
 
-    private boolean hasNewerValue(Map<String, Long> sums, String key) {
+    /** Returns whether the running release may refuse an entity. */
+    private boolean hasUnreadValue(Map<String, Long> sums) {
+        return findUnread(sums).findAny().isPresent();
+    }
+
+    private Stream<String> findUnread(Map<String, Long> sums) {
         Edition edition = running.edition();
-        return List.of("fee", "tax", "tip").stream()
-                .filter(component -> !edition.extras().contains(component)
-                        && !edition.removed().contains(component))
-                .anyMatch(component -> sums.getOrDefault(key + "." + component, 0L) != 0);
+        return sums.entrySet().stream()
+                .filter(sum -> sum.getValue() != 0)
+                .map(sum -> sum.getKey().substring(sum.getKey().indexOf('.') + 1))
+                .filter(component -> !component.equals("base")
+                        && !edition.extras().contains(component)
+                        && !edition.removed().contains(component));
     }
 
     private void read(Hosted type, String id) {
@@ -237,24 +240,31 @@ final class ReleaseHistory implements AutoCloseable {
         }
         trace.append("\n    read ").append(name).append(' ').append(id);
         Map<?, ?> totals = name.equals("Payout")
-                ? ((Totals) ((WorkflowState<?>)
-                                        new StoredEntity(cluster.store(), contextOf(cluster.testNode(), type), id)
-                                                .state())
-                                .currentPlan())
-                        .totals()
+                ? readPlan(type, id)
                 : (Map<?, ?>) ask(type, id, type.query()).orElse(null);
-        require(totals != null, "the entity does not answer");
+        if (totals == null) {
+            require(hasUnreadValue(sums), "the entity does not answer");
+            return;
+        }
         Set<Object> places = new HashSet<>(totals.keySet());
         places.addAll(sums.keySet());
         for (Object place : places) {
             String component = place.toString().substring(place.toString().indexOf('.') + 1);
-            if (component.equals("base")
-                    || (running.edition().extras().contains(component) && !givenUp.contains(component))) {
+            if (!givenUp.contains(component)) {
                 require(
                         Objects.requireNonNullElse(totals.get(place), 0L).equals(sums.getOrDefault(place, 0L)),
                         place + " is wrong in " + totals + ", expected " + sums);
             }
         }
+    }
+
+    /** Returns null if the workflow does not run. */
+    private Map<?, ?> readPlan(Hosted type, String id) {
+        return ask(type, id, Workflow.status())
+                .map(status -> (WorkflowState<?>)
+                        new StoredEntity(cluster.store(), contextOf(cluster.testNode(), type), id).state())
+                .map(state -> ((Totals) state.currentPlan()).totals())
+                .orElse(null);
     }
 
     /** Returns empty if the request fails. A reply of null becomes an empty text. */

@@ -178,18 +178,13 @@ public final class ReleaseLineage {
      * @param storesCents whether events and states have their second version, whose downcast rounds to euros
      */
     record Edition(String name, List<String> extras, List<String> removed, boolean storesCents) {
-        /** The first removal needs no declaration, because nothing has been added before. */
-        boolean declaresDrop() {
-            return !removed.isEmpty() && !name.equals("Lean");
-        }
-
         private String each(String pattern) {
             return extras.stream().map(extra -> pattern.replace("#", extra)).collect(Collectors.joining());
         }
 
         private String source() {
             String dropped = removed.stream().collect(Collectors.joining("\", \"", "dropped = {\"", "\"}"));
-            String drop = declaresDrop() ? "@Wire(" + dropped + ")" : "";
+            String drop = removed.isEmpty() ? "" : "@Wire(" + dropped + ")";
             return SOURCE.replace("LEDGERS", LEDGER + LEDGER.replace("Ledger", "Tally"))
                     .replace("SELF", name)
                     .replace("DROP", drop)

@@ -78,25 +78,13 @@ class BeanDefaultsRolloutTest {
 
     @ParameterizedTest
     @MethodSource("clearings")
-    void an_old_node_keeps_a_cleared_property_through_two_rewrites(Consumer<New.Customer> clearing) {
+    void an_old_node_refuses_a_state_with_a_cleared_property(Consumer<New.Customer> clearing) {
         New.Customer customer = new New.Customer();
         clearing.accept(customer);
-        EncodedValue stored = NEW.encodeState(new New.State(customer, List.of(customer)));
 
-        EncodedValue next = rewrite(rewrite(stored, old -> old.customer().name = "bob"), old -> {});
+        EncodedValue stored = NEW.encodeState(new New.State(null, List.of(customer)));
 
-        New.State read = (New.State) NEW.decodeState(next).valueEvenIfPartial();
-        assertThat(read.friends().get(0)).usingRecursiveComparison().isEqualTo(customer);
-        customer.name = "bob";
-        assertThat(read.customer()).usingRecursiveComparison().isEqualTo(customer);
-    }
-
-    @Test
-    void an_old_node_refuses_a_change_that_would_restore_the_initial_values() {
-        EncodedValue stored = NEW.encodeState(new New.State(null, List.of(cleared())));
-
-        assertThatThrownBy(() -> rewrite(stored, old -> old.friends().get(0).name = "bob"))
-                .isInstanceOf(ReleaseMismatchException.class);
+        assertThatThrownBy(() -> readOnOldNode(stored)).matches(UnreadValues::isRefusal);
     }
 
     @Test
@@ -138,10 +126,10 @@ class BeanDefaultsRolloutTest {
     void an_old_node_changes_an_element_whose_new_properties_have_their_initial_values() {
         EncodedValue stored = NEW.encodeState(new New.State(null, List.of(new New.Customer())));
 
-        EncodedValue kept = rewrite(stored, old -> {});
-        EncodedValue next = rewrite(kept, old -> old.friends().get(0).name = "bob");
+        Old.State old = readOnOldNode(stored);
+        old.friends().get(0).name = "bob";
+        EncodedValue next = OLD.encodeState(old);
 
-        assertThat(OLD.decodeState(kept).ignored()).allMatch(Decoded.Ignored::isNull);
         assertThat(((New.State) NEW.decodeState(next).valueEvenIfPartial())
                         .friends()
                         .get(0)
@@ -149,13 +137,9 @@ class BeanDefaultsRolloutTest {
                 .isEqualTo("free");
     }
 
-    private EncodedValue rewrite(EncodedValue stored, Consumer<Old.State> change) {
+    private Old.State readOnOldNode(EncodedValue stored) {
         guard.update(null, true);
-        Old.State old = (Old.State) OLD.decodeState(stored).valueEvenIfPartial();
-        change.accept(old);
-        EncodedValue next = OLD.encodeState(old);
-        EncodedValue kept = guard.keepUnknownComponents(OLD, stored, next, false);
-        return kept == null ? next : kept;
+        return (Old.State) guard.unreadValues().requireWhole(OLD, "p", OLD.decodeState(stored));
     }
 
     private static New.Customer cleared() {

@@ -124,7 +124,7 @@ class BeanFieldsTest {
         SnapshotSchema schema =
                 TestProtocols.of(EntityType.of(Ledger.class, Ledger::new)).snapshotSchema();
 
-        assertThat(schema.isUsableWithoutEvents(new EncodedValue(schema.currentStateName(), EARLIER)))
+        assertThat(schema.isUsableWithoutEvents(new EncodedValue("Ledger", EARLIER)))
                 .isTrue();
     }
 

@@ -12,6 +12,7 @@ import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.WireBean;
 import dev.muster.sharding.cluster.release.ProtocolConflicts;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -23,9 +24,6 @@ import org.junit.jupiter.api.Test;
 class ConversionRolloutTest {
     private static final TypeProtocol OLD = TestProtocols.of(EntityType.of(Old.class, Old::new));
     private static final TypeProtocol NEW = TestProtocols.of(EntityType.of(New.class, New::new));
-    private static final Duration WAIT =
-            Duration.newBuilder().setSeconds(3).setNanos(4).build();
-
     private final RolloutGuard guard = new RolloutGuard();
 
     @Wire("Profile")
@@ -90,23 +88,17 @@ class ConversionRolloutTest {
     }
 
     @Test
-    void an_old_node_keeps_the_new_values_when_it_rewrites_a_state() {
-        New.Key key = new New.Key(1, "eu");
-        EncodedValue stored =
-                NEW.encodeState(new New.State(customer("a@example.com"), WAIT, Map.of(key, customer("b@example.com"))));
+    void an_old_node_finds_a_new_value_in_a_bean_and_in_a_key() {
         guard.update(null, true);
 
-        Old.State old = (Old.State) OLD.decodeState(stored).valueEvenIfPartial();
-        old.customer().name = "anna";
-        old.friends().get(new Old.Key(1)).name = "bob";
-        EncodedValue next = OLD.encodeState(new Old.State(
-                old.customer(), old.waited().toBuilder().setValue(9).build(), old.friends()));
-        New.State read = (New.State) NEW.decodeState(guard.keepUnknownComponents(OLD, stored, next, false))
-                .valueEvenIfPartial();
-
-        assertThat(read.customer()).extracting("name", "email").containsExactly("anna", "a@example.com");
-        assertThat(read.friends().get(key)).extracting("name", "email").containsExactly("bob", "b@example.com");
-        assertThat(read.waited()).isEqualTo(WAIT.toBuilder().setSeconds(9).build());
+        assertThat(List.of(
+                        new New.State(customer("a@example.com"), null, Map.of()),
+                        new New.State(null, null, Map.of(new New.Key(1, "eu"), customer(null)))))
+                .extracting(state -> guard.unreadValues()
+                        .find(OLD, "p", OLD.decodeState(NEW.encodeState(state)))
+                        .orElseThrow()
+                        .name())
+                .containsExactly("email", "region");
     }
 
     @Test

@@ -112,8 +112,6 @@ class HiddenLossTest {
 
     private static Optional<String> findLoss(Object state, boolean isChangedInPlace) {
         TypeCodec codec = TypeCodec.of(state.getClass());
-        return StateStructure.of(state, isChangedInPlace)
-                .findLoss(() -> codec.decode(codec.encode(state)))
-                .map(StateStructure.Loss::text);
+        return StateStructure.of(state, isChangedInPlace).findLoss(() -> codec.decode(codec.encode(state)));
     }
 }

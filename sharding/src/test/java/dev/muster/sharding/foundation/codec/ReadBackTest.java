@@ -3,7 +3,6 @@ package dev.muster.sharding.foundation.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.CapturedLog;
 import dev.muster.sharding.UnserializableMessage;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -168,8 +167,8 @@ class ReadBackTest {
         SortedMap<String, Integer> caseless = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         caseless.putAll(Map.of("a", 1, "B", 2));
         return Stream.of(
-                prices(Comparator.reverseOrder(), BigDecimal.ONE, new BigDecimal(BigInteger.TWO.pow(2000))),
-                new SortedCounts(caseless),
+                prices(Comparator.naturalOrder(), BigDecimal.ONE, new BigDecimal(BigInteger.TWO.pow(2000))),
+                new SortedCounts(new TreeMap<>(Map.of("a", 1, "B", 2))),
                 new Counts(new IdentityHashMap<>(caseless)),
                 new Counts(null),
                 new Tags(new HashSet<>(Set.of("a", ""))),
@@ -262,19 +261,27 @@ class ReadBackTest {
         Value value = new Sorted(Map.of("key", lines));
         lines.add(1);
 
-        CODEC.encodeForStorage(nest(value));
+        assertThatThrownBy(() -> CODEC.encodeForStorage(nest(value))).hasMessageContaining("reorders");
 
         assertThat(lines).containsExactly(2, 1);
     }
 
     @Test
-    void stores_a_value_whose_constructor_only_reorders_it_and_warns_once() {
-        try (CapturedLog log = new CapturedLog()) {
-            CODEC.encodeForStorage(nest(new NewestFirst(List.of(1L, 2L))));
-            TypeCodec.of(NewestFirst.class).encodeForStorage(new NewestFirst(List.of(3L, 4L)));
+    void refuses_a_value_whose_constructor_reorders_it() {
+        assertThatThrownBy(() -> CODEC.encodeForStorage(nest(new NewestFirst(List.of(1L, 2L)))))
+                .hasMessageContaining("the component ids of ReadBackTest.NewestFirst changes");
+    }
 
-            assertThat(log.containing("reorders its component [ids]")).hasSize(1);
-        }
+    @Test
+    void refuses_to_send_a_sorted_set_in_another_order() {
+        record Ranking(SortedSet<Long> scores) {}
+        SortedSet<Long> descending = new TreeSet<>(Comparator.reverseOrder());
+        descending.addAll(List.of(1L, 2L));
+        TypeCodec codec = TypeCodec.of(Ranking.class);
+
+        assertThatThrownBy(() -> codec.encode(new Ranking(descending))).hasMessageContaining("has a comparator");
+        assertThatThrownBy(() -> codec.encodeWithMarks(new Ranking(descending)))
+                .hasMessageContaining("has a comparator");
     }
 
     record Links(List<URI> values, Map<URI, Integer> keys) {}

@@ -31,9 +31,8 @@ class StateMementoTest {
     @Test
     void restores_the_same_objects_with_their_comparators_and_indexes() {
         board.best.put(5L, "ann");
-        StateMemento memento = StateMemento.of(List.of(board), false);
+        StateMemento memento = StateMemento.of(List.of(board));
         assertThat(memento.hasChanged()).isFalse();
-        assertThat(memento.hasStructure()).isTrue();
         board.total = 7;
         board.best.put(7L, "bob");
         board.best = Map.of();
@@ -52,20 +51,19 @@ class StateMementoTest {
     }
 
     @Test
-    void restores_the_fields_beside_a_collection_over_the_limit() {
-        board.grid = new int[1][5000];
-        StateMemento memento = StateMemento.of(board, true);
-        assertThat(memento.isPartial()).isTrue();
-        board.total = 7;
+    void restores_a_large_array() {
+        board.grid = new int[1][50_000];
+        StateMemento memento = StateMemento.of(board);
+        board.grid[0][49_999] = 7;
 
         memento.restore();
 
-        assertThat(board.total).isZero();
+        assertThat(board.grid[0]).containsOnly(0);
     }
 
     @Test
     void leaves_a_transient_cache_to_the_threads_that_share_it() {
-        StateMemento memento = StateMemento.of(board, false);
+        StateMemento memento = StateMemento.of(board);
         board.sharedCache.put("rate", "1.1");
 
         memento.restore();
@@ -75,7 +73,7 @@ class StateMementoTest {
 
     @Test
     void keeps_transient_data_if_nothing_else_has_changed() {
-        StateMemento memento = StateMemento.of(board, false);
+        StateMemento memento = StateMemento.of(board);
         board.index.add("bob");
 
         memento.restore();
@@ -89,7 +87,7 @@ class StateMementoTest {
         other.total = 1;
         Set<Board> ranking = new TreeSet<>(Comparator.comparingLong(each -> each.total));
         ranking.addAll(List.of(board, other));
-        StateMemento memento = StateMemento.of(List.of(board, other, ranking), false);
+        StateMemento memento = StateMemento.of(List.of(board, other, ranking));
         ranking.remove(board);
         board.total = 1;
 

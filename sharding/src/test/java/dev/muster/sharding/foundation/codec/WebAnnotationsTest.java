@@ -12,7 +12,8 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
-import dev.muster.sharding.CapturedLog;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.ser.std.NullSerializer;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.WireBean;
@@ -129,23 +130,33 @@ class WebAnnotationsTest {
     }
 
     @Test
-    void a_property_is_hidden_by_the_name_that_a_naming_strategy_gives_it() throws IOException {
-        assertThat(stream(new Renamed("secret", "ann", 1))).isEqualTo("{\"name\":\"ann\",\"age\":1}");
-    }
-
-    @Test
     void an_error_does_not_list_hidden_properties() {
-        assertThatThrownBy(() -> new JsonCodec(TypeCodec.of(Renamed.class)).readStrictly("{\"x\":1}".getBytes(UTF_8)))
+        record Applicant(@JsonIgnore String taxId, String name, int age) {}
+
+        assertThatThrownBy(() -> new JsonCodec(TypeCodec.of(Applicant.class)).readStrictly("{\"x\":1}".getBytes(UTF_8)))
                 .hasMessageEndingWith("the fields are name, age");
     }
 
     @Test
-    void annotations_without_an_effect_are_reported() {
-        assertThat(UnusedAnnotations.find(Renamed.class))
+    void annotations_without_an_effect_are_found_for_each_direction() {
+        assertThat(UnusedAnnotations.find(Renamed.class, JsonDirection.REQUEST))
                 .containsExactly(
                         "@JsonAlias on name", "@JsonNaming on Renamed", "@JsonProperty(\"full_name\") on name");
-        assertThat(UnusedAnnotations.find(Color.class)).containsExactly("@JsonProperty(\"red\") on RED");
-        assertThat(UnusedAnnotations.find(Team.class)).isEmpty();
+        assertThat(UnusedAnnotations.find(Renamed.class, JsonDirection.REPLY))
+                .containsExactly("@JsonNaming on Renamed", "@JsonProperty(\"full_name\") on name");
+        assertThat(UnusedAnnotations.find(Team.class, JsonDirection.REPLY)).isEmpty();
+    }
+
+    @Test
+    void a_value_that_a_serializer_would_mask_is_never_sent() {
+        record Payment(
+                @JsonSerialize(using = NullSerializer.class) String card) {}
+        JsonCodec codec = new JsonCodec(TypeCodec.of(Payment.class));
+
+        assertThatThrownBy(() -> codec.shape(JsonDirection.REPLY)).hasMessageContaining("@JsonSerialize on card");
+        assertThatThrownBy(() -> stream(List.of(new Payment("4000")))).hasMessageContaining("@JsonSerialize on card");
+        assertThatThrownBy(() -> stream(List.of(Color.RED))).hasMessageContaining("@JsonProperty(\"red\") on RED");
+        assertThat(codec.readStrictly("{\"card\":\"4000\"}".getBytes(UTF_8))).isEqualTo(new Payment("4000"));
     }
 
     @Test
@@ -164,15 +175,10 @@ class WebAnnotationsTest {
     }
 
     @Test
-    void a_bean_gets_one_warning_as_soon_as_it_is_described() throws IOException {
-        try (CapturedLog log = new CapturedLog()) {
-            WireCodec.versionedTypeName(Modern.class);
-            assertThat(log.containing("@JsonProperty(required) on zipCode, Jackson 3's @JsonNaming on Modern"))
-                    .hasSize(1);
-
-            stream(new Modern());
-            assertThat(log.containing("Modern")).hasSize(1);
-        }
+    void a_bean_with_such_annotations_can_be_stored_but_not_exposed() {
+        assertThat(WireCodec.versionedTypeName(Modern.class)).isEqualTo("Modern");
+        assertThatThrownBy(() -> new JsonCodec(TypeCodec.of(Modern.class)).shape(JsonDirection.REQUEST))
+                .hasMessageContaining("@JsonProperty(required) on zipCode, Jackson 3's @JsonNaming on Modern");
     }
 
     @Test

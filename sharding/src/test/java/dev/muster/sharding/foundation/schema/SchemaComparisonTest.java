@@ -71,9 +71,10 @@ class SchemaComparisonTest {
         assertThat(risks.apply(List.of()))
                 .extracting(DataRisk::replacement)
                 .containsExactly(new ComponentReplacement("Net", "cents", "Fee", "cents"));
-        assertThat(risks.apply(List.of(new DeclaredChange("Net", Set.of(), Set.of("cents"), Set.of()))))
+        assertThat(risks.apply(List.of(new DeclaredChange("Net", Set.of(), Set.of("cents"), Set.of(), Set.of()))))
                 .isEmpty();
-        assertThat(risks.apply(List.of(new DeclaredChange("Fee", Set.of("cents"), Set.of(), Set.of("cents")))))
+        assertThat(risks.apply(
+                        List.of(new DeclaredChange("Fee", Set.of("cents"), Set.of(), Set.of("cents"), Set.of()))))
                 .isEmpty();
     }
 
@@ -86,7 +87,7 @@ class SchemaComparisonTest {
                         .lines(),
                 List.of(),
                 List.of(),
-                List.of(new DeclaredChange("Joined", Set.of("email"), Set.of(), Set.of("email"))));
+                List.of(new DeclaredChange("Joined", Set.of("email"), Set.of(), Set.of("email"), Set.of())));
 
         assertThat(SchemaComparison.findRisks(writer, reader))
                 .extracting(DataRisk::storedName)
