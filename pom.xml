@@ -556,6 +556,7 @@
               dev.muster.sharding.foundation.json,
               dev.muster.sharding.foundation.memory,
               dev.muster.sharding.foundation.observation,
+              dev.muster.sharding.foundation.protocol,
               dev.muster.sharding.foundation.request,
               dev.muster.sharding.foundation.schema,
               dev.muster.sharding.foundation.subscription,

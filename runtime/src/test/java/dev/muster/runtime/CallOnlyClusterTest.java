@@ -21,7 +21,7 @@ import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.cluster.placement.ShardId;
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.http.HttpClient;

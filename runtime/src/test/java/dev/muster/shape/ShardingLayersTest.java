@@ -25,15 +25,16 @@ class ShardingLayersTest {
             classfile:
             pekko:                   classfile
             foundation.schema:
-            foundation.codec:        spi classfile foundation.schema
+            foundation.codec:        classfile foundation.schema
+            foundation.protocol:     spi foundation.codec foundation.schema
             foundation.json:         foundation.codec foundation.schema
-            foundation.memory:       foundation.codec
-            foundation.observation:  foundation.codec
-            foundation.threads:      foundation.codec
+            foundation.memory:       foundation.codec foundation.protocol
+            foundation.observation:  foundation.codec foundation.protocol
+            foundation.threads:      foundation.codec foundation.protocol
             foundation.request:      foundation.codec foundation.memory foundation.observation foundation.threads
-            foundation.request:      spi.RejectionCodes
-            foundation.watch:        foundation.codec foundation.memory foundation.request
-            foundation.subscription: foundation.codec foundation.memory
+            foundation.request:      foundation.protocol spi.RejectionCodes
+            foundation.watch:        foundation.codec foundation.protocol foundation.memory foundation.request
+            foundation.subscription: foundation.codec foundation.protocol foundation.memory
             foundation.subscription: foundation.request foundation.threads foundation.watch
             threads:                 foundation.threads
             core.lifecycle:          foundation.request
@@ -74,7 +75,7 @@ class ShardingLayersTest {
             EntityKit:     testkit.KitHost
             ProtocolTable: bridge.TypeProtocols
             Sharding:      bridge.startup.NodeEntities
-            Wiring:        bridge core.behavior foundation.codec workflow
+            Wiring:        bridge core.behavior foundation.codec foundation.protocol workflow
             """);
 
     /** What the other modules, or some of their packages, may use. */
@@ -84,20 +85,20 @@ class ShardingLayersTest {
             runtime.ApplicationKit: testkit.simulation
             runtime.EntityContext:  core.behavior.EntityBehavior testkit.simulation
             runtime.EntityContext:  core.pipe.OwnedResources
-            runtime.admin:          spi.RepairPreview foundation.codec.DeletionHold
+            runtime.admin:          spi.RepairPreview foundation.protocol.DeletionHold
             runtime.api:            foundation.json foundation.schema spi.RejectionCodes spi.WorkflowRuntime
-            runtime.consumer:       testkit.simulation foundation.codec.DeletionHold
+            runtime.consumer:       testkit.simulation foundation.protocol.DeletionHold
             runtime.coordination:   testkit.simulation
             runtime.durable:        core.journal
             runtime.http:           foundation.request.IdempotencyKey
             runtime.kit:            classfile testkit.simulation foundation.request.SuspendedSenders
-            runtime.node:           limit.RateLimitStats foundation.codec.ShardingStats workflow.UndoneWorkflows
-            runtime.overload:       foundation.codec.ShardingStats
+            runtime.node:           limit.RateLimitStats foundation.protocol.ShardingStats workflow.UndoneWorkflows
+            runtime.overload:       foundation.protocol.ShardingStats
             runtime.schedule:       core.delivery.Recurrence foundation.codec foundation.request testkit.simulation
-            runtime.schedule:       core.behavior.OutboxController spi.WorkflowStart
+            runtime.schedule:       core.behavior.OutboxController foundation.protocol spi.WorkflowStart
             runtime.startup:        pekko.PekkoVersionCheck
             runtime.store:          core.journal
-            runtime.view:           testkit.simulation foundation.codec.ShardingStats
+            runtime.view:           testkit.simulation foundation.protocol.ShardingStats
             runtime.web:            foundation.codec.TypeCodec foundation.json foundation.request.UnkeyedAsk
             client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
             client:                 spi.WorkflowRuntime
@@ -146,6 +147,18 @@ class ShardingLayersTest {
         assertThat(MainSource.ALL.stream()
                         .filter(source -> source.name().matches("sharding\\.(foundation|core)\\..*"))
                         .filter(source -> WORKFLOW_USE.matcher(source.text()).find())
+                        .map(MainSource::name))
+                .isEmpty();
+    }
+
+    @Test
+    void the_coding_of_values_knows_neither_entities_nor_pekko() {
+        Pattern foreign = Pattern.compile(
+                "import (org\\.apache\\.pekko|dev\\.muster\\.sharding\\.\\w*(Entity|Request|Workflow))");
+
+        assertThat(MainSource.ALL.stream()
+                        .filter(source -> source.name().startsWith("sharding.foundation.codec."))
+                        .filter(source -> foreign.matcher(source.text()).find())
                         .map(MainSource::name))
                 .isEmpty();
     }

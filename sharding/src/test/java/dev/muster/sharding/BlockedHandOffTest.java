@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Run;
-import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Plan;
-import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.io.IOException;
 import java.nio.file.Path;

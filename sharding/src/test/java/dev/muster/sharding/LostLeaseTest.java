@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.cluster.release.ApplicationStart;
 import dev.muster.sharding.cluster.release.ReleaseManager;
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -3,9 +3,9 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.foundation.codec.OtherRelease;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
-import dev.muster.sharding.foundation.codec.UpcastRegistry;
+import dev.muster.sharding.foundation.protocol.OtherRelease;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.UpcastRegistry;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.time.Duration;
 import java.util.ArrayList;

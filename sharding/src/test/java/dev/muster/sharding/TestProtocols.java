@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.List;
 
 /** Builds entity protocols as a node does, for tests of internal packages. */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.cluster.reference.EntityGateway;
-import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.testkit.simulation.SimulatedStore;
 import java.time.Duration;

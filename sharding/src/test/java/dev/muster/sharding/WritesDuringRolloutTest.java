@@ -3,8 +3,8 @@ package dev.muster.sharding;
 import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
-import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
+import dev.muster.sharding.foundation.protocol.RolloutGuard;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

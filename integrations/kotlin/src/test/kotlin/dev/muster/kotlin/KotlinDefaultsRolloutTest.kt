@@ -4,9 +4,9 @@ import dev.muster.sharding.DurableEntity
 import dev.muster.sharding.Request
 import dev.muster.sharding.Wire
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException
-import dev.muster.sharding.foundation.codec.RolloutGuard
-import dev.muster.sharding.foundation.codec.TypeProtocol
-import dev.muster.sharding.foundation.codec.UpcastRegistry
+import dev.muster.sharding.foundation.protocol.RolloutGuard
+import dev.muster.sharding.foundation.protocol.TypeProtocol
+import dev.muster.sharding.foundation.protocol.UpcastRegistry
 import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatThrownBy
 import org.junit.jupiter.api.Test

@@ -4,8 +4,8 @@ import dev.muster.sharding.DurableEntity
 import dev.muster.sharding.Wire
 import dev.muster.sharding.foundation.codec.Cbor
 import dev.muster.sharding.foundation.codec.EncodedValue
-import dev.muster.sharding.foundation.codec.TypeProtocol
-import dev.muster.sharding.foundation.codec.UpcastRegistry
+import dev.muster.sharding.foundation.protocol.TypeProtocol
+import dev.muster.sharding.foundation.protocol.UpcastRegistry
 import java.util.HexFormat
 import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.Test

@@ -6,7 +6,7 @@ import dev.muster.persistence.reading.StoreReader.EventPage;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.bridge.OverdueMessages;
-import dev.muster.sharding.foundation.codec.DeletionHold;
+import dev.muster.sharding.foundation.protocol.DeletionHold;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.List;

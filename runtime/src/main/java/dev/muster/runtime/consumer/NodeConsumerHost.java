@@ -20,7 +20,7 @@ import dev.muster.sharding.Sharding;
 import dev.muster.sharding.bridge.ConsumedTypes;
 import dev.muster.sharding.bridge.OverdueMessages;
 import dev.muster.sharding.bridge.StoredSizes;
-import dev.muster.sharding.foundation.codec.DeletionHold;
+import dev.muster.sharding.foundation.protocol.DeletionHold;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayList;

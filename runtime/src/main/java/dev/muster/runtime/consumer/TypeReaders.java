@@ -3,7 +3,7 @@ package dev.muster.runtime.consumer;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.muster.runtime.consumer.ShareInspector.Finding;
-import dev.muster.sharding.foundation.codec.DeletionHold;
+import dev.muster.sharding.foundation.protocol.DeletionHold;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -22,7 +22,7 @@ import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
 import dev.muster.sharding.cluster.placement.ShardMoveStats;
-import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.limit.RateLimitStats;
 import dev.muster.sharding.workflow.UndoneWorkflows;

@@ -17,7 +17,7 @@ import dev.muster.sharding.core.behavior.OutboxController;
 import dev.muster.sharding.core.delivery.Recurrence;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.spi.WorkflowStart;
 import java.time.Duration;

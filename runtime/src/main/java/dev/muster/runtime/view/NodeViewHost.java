@@ -10,7 +10,7 @@ import dev.muster.persistence.view.ChangeLog;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.sharding.bridge.CommittedStates;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
-import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.foundation.threads.SubscriberThreads;
 import java.time.Duration;

@@ -14,7 +14,7 @@ import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;

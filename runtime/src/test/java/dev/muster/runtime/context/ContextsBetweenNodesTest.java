@@ -10,7 +10,7 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import dev.muster.sharding.core.storage.StoredDeliveryState;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.testkit.simulation.StoredData;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.util.ArrayList;

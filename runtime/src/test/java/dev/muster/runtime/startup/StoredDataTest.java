@@ -11,7 +11,7 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
+import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

@@ -8,7 +8,7 @@ import dev.muster.sharding.core.storage.PatchedState;
 import dev.muster.sharding.core.storage.StateRebuilder;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.workflow.WorkflowStatuses;
 import dev.muster.sharding.workflow.saga.WorkflowState;

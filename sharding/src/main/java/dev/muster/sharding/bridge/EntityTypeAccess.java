@@ -8,7 +8,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.spi.WorkflowOrigin;
 import dev.muster.sharding.workflow.WorkflowDefinition;

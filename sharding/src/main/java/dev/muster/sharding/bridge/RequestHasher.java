@@ -3,7 +3,7 @@ package dev.muster.sharding.bridge;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.RequestFingerprint;
 import dev.muster.sharding.foundation.request.RequestFingerprint.Hash;
 import java.io.IOException;

@@ -6,10 +6,11 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.JsonDirection;
 import dev.muster.sharding.foundation.codec.TypeCodec;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.json.InvalidJsonException;
 import dev.muster.sharding.foundation.json.JsonCodec;
+import dev.muster.sharding.foundation.protocol.RequestTypes;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.schema.ValueShape;
 import dev.muster.sharding.spi.WorkflowStart;
 import dev.muster.sharding.workflow.WorkflowType;
@@ -45,9 +46,9 @@ public final class RequestJson {
         this.body = new JsonCodec(
                 WorkflowStart.class.isAssignableFrom(version)
                         ? planCodecOf(entityClass)
-                        : TypeCodec.ofRequest(entityClass, version));
-        this.reply = new JsonCodec(TypeCodec.ofReply(entityClass, handled));
-        this.handledCodec = TypeCodec.ofRequest(entityClass, handled);
+                        : RequestTypes.requestCodecOf(entityClass, version));
+        this.reply = new JsonCodec(RequestTypes.replyCodecOf(entityClass, handled));
+        this.handledCodec = RequestTypes.requestCodecOf(entityClass, handled);
         this.upcast = upcast;
     }
 

@@ -13,7 +13,7 @@ import dev.muster.sharding.core.storage.UnreadableData;
 import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.InitialNotes;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.schema.Waiver;
 import dev.muster.sharding.workflow.UnreadableWorkflows;
 import java.util.Optional;

@@ -6,7 +6,7 @@ import dev.muster.sharding.EntityException;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Sent;
 import dev.muster.sharding.Sent.Kind;
-import dev.muster.sharding.foundation.codec.CodecRoundTrip;
+import dev.muster.sharding.foundation.protocol.CodecRoundTrip;
 import dev.muster.sharding.spi.SentMessage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -9,7 +9,7 @@ import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedStore;
 import dev.muster.sharding.testkit.simulation.StoredData;

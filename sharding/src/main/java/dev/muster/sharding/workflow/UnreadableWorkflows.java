@@ -4,7 +4,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.TypeCodec;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.workflow.saga.SagaProgress;
 import java.time.Duration;
 import java.time.Instant;

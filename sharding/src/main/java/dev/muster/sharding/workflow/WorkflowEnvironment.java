@@ -3,7 +3,7 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.limit.RateLimits;
 import java.util.function.BiConsumer;

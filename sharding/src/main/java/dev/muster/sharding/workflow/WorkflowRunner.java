@@ -16,7 +16,7 @@ import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.TaggedReplyHandler;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryState;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.threads.Drainable;
 import dev.muster.sharding.spi.RepairPreview;
 import dev.muster.sharding.spi.WorkflowHost;

@@ -1,7 +1,7 @@
 package dev.muster.sharding.ledger;
 
 import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.foundation.codec.RolloutGuard;
+import dev.muster.sharding.foundation.protocol.RolloutGuard;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.testkit.simulation.RoutedCluster;
 import dev.muster.sharding.testkit.simulation.RoutedNode;

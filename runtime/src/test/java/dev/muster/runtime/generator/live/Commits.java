@@ -6,7 +6,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.TypeStorage;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.StoredData;
 import dev.muster.sharding.workflow.saga.SagaPhase;

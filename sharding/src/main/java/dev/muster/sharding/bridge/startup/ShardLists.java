@@ -7,7 +7,7 @@ import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import dev.muster.sharding.core.entity.RememberedEntities;
 import dev.muster.sharding.core.entity.RememberedEntitiesActor;
 import dev.muster.sharding.core.journal.SystemStore;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.cluster.placement;
 
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import org.apache.pekko.actor.DeadLetterSuppression;
 
 /**

@@ -2,9 +2,9 @@ package dev.muster.sharding.cluster.reference;
 
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.foundation.codec.ShardingStats;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.EntityTypeObserver;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.AskTarget;
 import dev.muster.sharding.foundation.request.EntityName;

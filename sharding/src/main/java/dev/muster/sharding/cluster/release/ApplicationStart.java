@@ -2,8 +2,8 @@ package dev.muster.sharding.cluster.release;
 
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -2,7 +2,7 @@ package dev.muster.sharding.cluster.release;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.swim.MembershipView;
-import dev.muster.sharding.foundation.codec.MessageLimit;
+import dev.muster.sharding.foundation.protocol.MessageLimit;
 import java.util.Collection;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.cluster.release;
 
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.Collection;
 import java.util.Optional;
 

@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.release;
 
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.foundation.codec.OtherRelease;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.OtherRelease;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.schema.ComponentHistory;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;

@@ -3,7 +3,7 @@ package dev.muster.sharding.cluster.routing;
 import dev.muster.sharding.core.entity.RememberedEntitiesActor;
 import dev.muster.sharding.core.shard.ShardHost;
 import dev.muster.sharding.core.storage.EntityStorage;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.time.Duration;
 import org.apache.pekko.actor.AbstractActor.ActorContext;
 import org.apache.pekko.actor.ActorRef;

@@ -4,7 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ReplyStatus;

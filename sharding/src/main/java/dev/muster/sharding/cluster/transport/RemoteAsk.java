@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.IdempotencyKey;

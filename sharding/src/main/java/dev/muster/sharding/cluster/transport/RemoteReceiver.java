@@ -4,7 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.MessageLimit;
+import dev.muster.sharding.foundation.protocol.MessageLimit;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import org.jspecify.annotations.Nullable;

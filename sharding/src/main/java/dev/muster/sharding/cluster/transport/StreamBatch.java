@@ -2,7 +2,7 @@ package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 
 /**
  * A group of consecutive messages on a stream.

@@ -2,9 +2,9 @@ package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.threads.PerSystemExtensionId;
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
-import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.sharding.foundation.threads.EntityThreads;
 import dev.muster.sharding.foundation.threads.OnDemandTimer;
 import dev.muster.sharding.foundation.threads.Platform;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.core.behavior;
 
-import dev.muster.sharding.foundation.codec.UpcastRegistry;
+import dev.muster.sharding.foundation.protocol.UpcastRegistry;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Function;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.core.behavior;
 
-import dev.muster.sharding.foundation.codec.ProcessType;
+import dev.muster.sharding.foundation.protocol.ProcessType;
 
 /** The facts about the state of a {@linkplain ProcessType process} that storage and the wake-up schedule use. */
 public interface ProcessState {

@@ -2,7 +2,7 @@ package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.foundation.codec.StateMemento;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

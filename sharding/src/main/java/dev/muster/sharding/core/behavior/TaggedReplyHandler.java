@@ -4,7 +4,7 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package dev.muster.sharding.core.delivery;
 
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import dev.muster.sharding.foundation.request.WireFields;
 import java.util.List;
 

@@ -5,7 +5,7 @@ import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.ParkedRequest;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;

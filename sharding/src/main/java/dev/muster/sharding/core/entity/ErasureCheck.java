@@ -1,7 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.storage.EntityStorage;
-import dev.muster.sharding.foundation.codec.DeletionHold;
+import dev.muster.sharding.foundation.protocol.DeletionHold;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

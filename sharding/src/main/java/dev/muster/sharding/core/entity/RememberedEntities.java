@@ -1,6 +1,6 @@
 package dev.muster.sharding.core.entity;
 
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.lifecycle.Input;
-import dev.muster.sharding.foundation.codec.RolloutGuard;
-import dev.muster.sharding.foundation.codec.UnreadValues;
+import dev.muster.sharding.foundation.protocol.RolloutGuard;
+import dev.muster.sharding.foundation.protocol.UnreadValues;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;

@@ -4,7 +4,7 @@ import dev.muster.membership.log.LogQuota;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.ReplyTo;

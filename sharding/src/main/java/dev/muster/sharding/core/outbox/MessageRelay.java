@@ -19,7 +19,7 @@ import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.FeatureInput;
 import dev.muster.sharding.core.entity.RequestRejector;
 import dev.muster.sharding.core.entity.StoredWork;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.InboxNotice;

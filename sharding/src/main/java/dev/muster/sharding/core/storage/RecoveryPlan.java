@@ -1,7 +1,7 @@
 package dev.muster.sharding.core.storage;
 
 import dev.muster.sharding.core.delivery.DeliveryRecord;
-import dev.muster.sharding.foundation.codec.SnapshotSchema.Usability;
+import dev.muster.sharding.foundation.protocol.SnapshotSchema.Usability;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
@@ -33,7 +33,7 @@ record RecoveryPlan(
      *
      * @param state the state, converted to the current schema; null if the snapshot is unusable
      * @param deliveryState the delivery state stored with it
-     * @param isPartial see {@link dev.muster.sharding.foundation.codec.SnapshotSchema#isPartial}
+     * @param isPartial see {@link dev.muster.sharding.foundation.protocol.SnapshotSchema#isPartial}
      */
     record Candidate(
             SnapshotSlot slot,

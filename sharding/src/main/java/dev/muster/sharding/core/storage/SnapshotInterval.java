@@ -1,6 +1,6 @@
 package dev.muster.sharding.core.storage;
 
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 
 /**
  * Counts what an entity has written since its last snapshot. The snapshot setting counts only the user's events.

@@ -2,7 +2,7 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,7 +2,7 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

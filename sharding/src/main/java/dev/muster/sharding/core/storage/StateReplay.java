@@ -2,7 +2,7 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 
 /**
  * Computes the state of an event-sourced entity from a snapshot and the journal entries that follow it. An activation

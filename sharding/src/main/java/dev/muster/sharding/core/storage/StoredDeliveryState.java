@@ -1,7 +1,7 @@
 package dev.muster.sharding.core.storage;
 
 import dev.muster.sharding.core.delivery.DeliveryRecord;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 
 /**
  * A journal entry that holds changes to the delivery state. It is written atomically with the events of the same

@@ -4,7 +4,7 @@ import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.WireFields;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import java.util.List;
 
 /** An entry of a {@link PatchLog}: the difference between one {@link StoredState} and the next. */

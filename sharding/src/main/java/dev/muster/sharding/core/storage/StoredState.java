@@ -2,7 +2,7 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.Envelope;
+import dev.muster.sharding.foundation.protocol.Envelope;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,7 +4,7 @@ import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.DecodeFailures;
-import dev.muster.sharding.foundation.codec.UnreadValues;
+import dev.muster.sharding.foundation.protocol.UnreadValues;
 import org.jspecify.annotations.Nullable;
 
 /**

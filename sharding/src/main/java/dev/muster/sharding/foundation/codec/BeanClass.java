@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #restore} runs the constructor and the setters, because they rebuild what is not stored. It then assigns
  * each stored value that they have not reproduced to its field. Thread safe.
  */
-final class BeanClass implements RecordLikeClass {
+public final class BeanClass implements RecordLikeClass {
     private static final ClassValue<Boolean> IS_BEAN = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
@@ -99,7 +99,7 @@ final class BeanClass implements RecordLikeClass {
         return IS_BEAN.get(type);
     }
 
-    static BeanClass of(Class<?> type) {
+    public static BeanClass of(Class<?> type) {
         return CACHE.get(type);
     }
 
@@ -151,7 +151,7 @@ final class BeanClass implements RecordLikeClass {
     }
 
     /** Compares two new instances that are created in different milliseconds, and dates with the calendar. */
-    boolean hasChangingInitialValue(String wireName) {
+    public boolean hasChangingInitialValue(String wireName) {
         int index = components.stream().map(WireNames::nameOf).toList().indexOf(wireName);
         if (index < 0 || !hasDefault(index) || creator.getParameterCount() > 0) {
             return false;

@@ -31,7 +31,7 @@ import java.util.UUID;
  *
  * <p>This is several times slower than plain decoding, so only the checks at startup use it.
  */
-final class ChangeDetector extends DelegatingDeserializer {
+public final class ChangeDetector extends DelegatingDeserializer {
     private static final long serialVersionUID = 1L;
     private static final SimpleModule DETECTING = new SimpleModule().setDeserializerModifier(new Modifier());
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param reader the accessor, getter or field from which the value is read; always the field for Kotlin
  * @param explicitName the name given with {@link Wire}; empty if there is none
  */
-record Component(Class<?> owner, String name, Member reader, String explicitName, Presence presence) {
+public record Component(Class<?> owner, String name, Member reader, String explicitName, Presence presence) {
     private static final ClassValue<List<Component>> CACHE = new ClassValue<>() {
         @Override
         protected List<Component> computeValue(Class<?> type) {
@@ -57,7 +57,7 @@ record Component(Class<?> owner, String name, Member reader, String explicitName
     }
 
     /** Returns whether a class is a record, a Kotlin data class, a Kotlin object or a bean. */
-    static boolean isRecordLike(Class<?> type) {
+    public static boolean isRecordLike(Class<?> type) {
         return type.isRecord() || KotlinClass.isDataClassOrObject(type) || BeanClass.isBean(type);
     }
 

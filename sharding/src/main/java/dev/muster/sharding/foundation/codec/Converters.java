@@ -12,7 +12,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the {@link Converter} of a class. Thread safe. */
-final class Converters {
+public final class Converters {
     private static final String PROTOBUF_MESSAGE = "com.google.protobuf.MessageLite";
 
     private static final ClassValue<Optional<Converter>> CACHE = new ClassValue<>() {
@@ -29,12 +29,12 @@ final class Converters {
      *
      * @throws IllegalArgumentException if the application's declarations are invalid
      */
-    static @Nullable Converter find(Class<?> type) {
+    public static @Nullable Converter find(Class<?> type) {
         return CACHE.get(type).orElse(null);
     }
 
     /** Returns the converter of a declared type, which for a map depends on its keys. */
-    static @Nullable Converter find(JavaType type) {
+    public static @Nullable Converter find(JavaType type) {
         Converter converter = find(type.getRawClass());
         return converter == null && MapEntries.appliesTo(type) ? new MapEntries(type) : converter;
     }

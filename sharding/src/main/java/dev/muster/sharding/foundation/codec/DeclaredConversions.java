@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The validated declarations of the {@link ConversionProvider}s that one class loader finds. Immutable. */
-final class DeclaredConversions {
+public final class DeclaredConversions {
     private static final List<Class<?>> CONTAINERS = List.of(Collection.class, Map.class);
 
     private final Map<Class<?>, Conversion> byType = new LinkedHashMap<>();

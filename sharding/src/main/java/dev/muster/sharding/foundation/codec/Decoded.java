@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A decoded value, together with the decoder's report of where the bytes did not match its type. Another release may
- * have written them, so each reader has to decide what a partial value means for it. {@link UnreadValues} knows whether
- * an ignored component was removed on purpose. Not modified after decoding.
+ * have written them, so each reader has to decide what a partial value means for it.
+ * Not modified after decoding.
  */
 public final class Decoded {
     private final String storedName;
@@ -51,7 +51,7 @@ public final class Decoded {
     /** A component that the record has and the bytes lack, so that it has its default. */
     public record Absent(Class<?> owner, String recordName, String name, JavaType type) {}
 
-    Decoded(String storedName) {
+    public Decoded(String storedName) {
         this.storedName = storedName;
     }
 
@@ -121,7 +121,7 @@ public final class Decoded {
         return Optional.ofNullable(change);
     }
 
-    Decoded withValue(@Nullable Object newValue) {
+    public Decoded withValue(@Nullable Object newValue) {
         value = newValue;
         return this;
     }
@@ -142,7 +142,7 @@ public final class Decoded {
         absent.add(component);
     }
 
-    void addChange(String description) {
+    public void addChange(String description) {
         change = change == null ? description : change;
     }
 }

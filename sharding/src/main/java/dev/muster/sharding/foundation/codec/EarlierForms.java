@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * class asks the decoder which components can be left out without changing the value, and tries each combination of
  * them. That is slow, so it is only for a value whose own encoding has not matched.
  */
-final class EarlierForms {
+public final class EarlierForms {
     private static final int MAX_PATHS = 64;
     private static final int MAX_DEFAULTED_PATHS = 6;
 
@@ -25,7 +25,7 @@ final class EarlierForms {
 
     private EarlierForms() {}
 
-    static boolean anyMatch(TypeCodec codec, Object value, Predicate<Cbor> test) {
+    public static boolean anyMatch(TypeCodec codec, Object value, Predicate<Cbor> test) {
         Cbor canonical = CanonicalEncoding.encode(codec, value);
         JsonNode tree = WireCodec.readTree(canonical.bytes());
         Set<List<String>> paths = new LinkedHashSet<>();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Reflective access to a Kotlin data class or object. It verifies that the constructor properties hold all of the
  * class's state, and creates instances from them. Thread safe.
  */
-final class KotlinClass implements RecordLikeClass {
+public final class KotlinClass implements RecordLikeClass {
     private static final String CONSTRUCTOR_MARKER = "kotlin.jvm.internal.DefaultConstructorMarker";
 
     private static final ClassValue<KotlinClass> CACHE = new ClassValue<>() {
@@ -102,7 +102,7 @@ final class KotlinClass implements RecordLikeClass {
     }
 
     /** Whether a class is {@code kotlin.Unit}, which is encoded like {@code Void}. */
-    static boolean isUnit(Class<?> type) {
+    public static boolean isUnit(Class<?> type) {
         return type.getName().equals("kotlin.Unit");
     }
 

@@ -13,7 +13,7 @@ import java.util.List;
  * compiler already inlines the value into most properties. This class handles the boxed form, which occurs in lists,
  * map keys and replies. Decoding does not run the {@code init} block in either form.
  */
-record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) implements Converter {
+public record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) implements Converter {
     private static final ClassValue<KotlinValueClass> CACHE = new ClassValue<>() {
         @Override
         protected KotlinValueClass computeValue(Class<?> type) {
@@ -31,7 +31,7 @@ record KotlinValueClass(Field valueField, Constructor<?> boxConstructor) impleme
         }
     };
 
-    static boolean isValueClass(Class<?> type) {
+    public static boolean isValueClass(Class<?> type) {
         return KotlinMetadata.of(type).kind() == Kind.VALUE_CLASS;
     }
 

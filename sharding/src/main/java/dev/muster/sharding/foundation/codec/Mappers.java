@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * one would keep an application's loader alive after a restart or a redeployment. An instance is strongly reachable
  * only from the classes of its loader and from their codecs, and is collected with them. Thread safe.
  */
-final class Mappers {
+public final class Mappers {
     private static final Map<@Nullable ClassLoader, WeakReference<Mappers>> BY_LOADER = new WeakHashMap<>();
 
     private static final ClassValue<Mappers> BY_CLASS = new ClassValue<>() {
@@ -41,7 +41,7 @@ final class Mappers {
      *
      * @throws IllegalArgumentException if the declarations are invalid
      */
-    static DeclaredConversions declarationsFor(Class<?> type) {
+    public static DeclaredConversions declarationsFor(Class<?> type) {
         Mappers mappers = BY_CLASS.get(
                 isSameOrAncestor(type.getClassLoader(), Mappers.class.getClassLoader()) ? Mappers.class : type);
         DeclaredConversions known = mappers.declarations;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Writes the {@link CanonicalEncoding} of a request without building a tree, if it is {@linkplain PlainValues plain} and
  * has only records, lists, strings, integers and booleans. Every keyed request is encoded for its fingerprint.
  */
-final class PlainCanonicalEncoder {
+public final class PlainCanonicalEncoder {
     /** The components of a record, and their indexes in the order of their wire names. */
     private record Layout(List<Component> components, List<String> names, List<Integer> order) {}
 
@@ -35,7 +35,7 @@ final class PlainCanonicalEncoder {
     private PlainCanonicalEncoder() {}
 
     /** Returns the same as {@link CanonicalEncoding#encode}, which is the oracle if assertions are enabled. */
-    static Cbor encode(TypeCodec codec, Object value) {
+    public static Cbor encode(TypeCodec codec, Object value) {
         Cbor direct = codec.isPlain(value) ? tryEncode(codec.encode(value), value) : null;
         assert direct == null || direct.equals(CanonicalEncoding.encode(codec, value))
                 : value.getClass() + " has two canonical encodings";

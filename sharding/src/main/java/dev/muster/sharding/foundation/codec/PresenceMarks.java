@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * contract has the types of their components. It does not have the defaults of a bean or a Kotlin class, so every
  * encoding of these marks a property that looks empty, or is null, and would get another value if it were lost.
  */
-final class PresenceMarks extends BeanSerializerModifier {
+public final class PresenceMarks extends BeanSerializerModifier {
     private static final long serialVersionUID = 1L;
     private static final int TAG = 0x4D55;
     private static final SimpleModule MARKING = new SimpleModule().setSerializerModifier(new PresenceMarks());
@@ -65,7 +65,7 @@ final class PresenceMarks extends BeanSerializerModifier {
                 || (in instanceof CBORParser cbor && cbor.getCurrentTag() == TAG);
     }
 
-    static Set<String> findMarkedNames(Cbor request) {
+    public static Set<String> findMarkedNames(Cbor request) {
         Set<String> names = new HashSet<>();
         try (JsonParser in = WireCodec.createParser(request.bytes())) {
             while (in.nextToken() != null) {

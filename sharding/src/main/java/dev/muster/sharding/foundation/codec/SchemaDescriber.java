@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The descriptions are hashed, stored and compared between releases, so their format must not change.
  */
-final class SchemaDescriber {
+public final class SchemaDescriber {
     private static final Set<Class<?>> SCALAR_TYPES = union(
             TextValueCodecs.supportedTypes(),
             Boolean.class,
@@ -107,7 +107,7 @@ final class SchemaDescriber {
     private final Set<Class<?>> foundInComponents = new HashSet<>();
     private int recordDepth;
 
-    SchemaDescriber(String entityTypeName) {
+    public SchemaDescriber(String entityTypeName) {
         this(entityTypeName, Component::listOf);
     }
 
@@ -132,7 +132,7 @@ final class SchemaDescriber {
      * mutable subclass of {@code BigDecimal} or {@code BigInteger} would break the contract of those classes, and is
      * not considered.
      */
-    static boolean isDeeplyImmutable(JavaType type) {
+    public static boolean isDeeplyImmutable(JavaType type) {
         return isDeeplyImmutable(type, new HashSet<>());
     }
 
@@ -248,7 +248,7 @@ final class SchemaDescriber {
     }
 
     /** Returns a hint to append to an error message about a request or an event that is not record-like. */
-    static String recordHint(Class<?> type) {
+    public static String recordHint(Class<?> type) {
         if (Converters.find(type) != null && !KotlinValueClass.isValueClass(type)) {
             return "; wrap it in a record with one component of the type " + type.getSimpleName();
         }
@@ -261,7 +261,7 @@ final class SchemaDescriber {
      * Returns one line for each record, enum and sealed type described so far, sorted, in the form that the protocol
      * hash uses.
      */
-    List<String> hashedLines() {
+    public List<String> hashedLines() {
         return mergeWithTypeLines(enumLinesByToString);
     }
 
@@ -269,7 +269,7 @@ final class SchemaDescriber {
      * Returns the same lines as {@link #hashedLines}, but with enum constants listed by name, for comparison with other
      * releases.
      */
-    List<String> comparableLines() {
+    public List<String> comparableLines() {
         return mergeWithTypeLines(enumLinesByName);
     }
 
@@ -280,20 +280,20 @@ final class SchemaDescriber {
     }
 
     /** Returns the component and request names that are set explicitly with {@code @Wire}. */
-    Set<String> explicitNames() {
+    public Set<String> explicitNames() {
         return explicitNames;
     }
 
-    Set<Class<?>> beans() {
+    public Set<Class<?>> beans() {
         return beans;
     }
 
-    List<DeclaredChange> declaredChanges() {
+    public List<DeclaredChange> declaredChanges() {
         return declaredChanges;
     }
 
     /** Records what the annotations of a record declare, under the name that it has in the schema. */
-    void recordDeclaredChange(String recordName, Class<?> record) {
+    public void recordDeclaredChange(String recordName, Class<?> record) {
         Set<String> components = new HashSet<>();
         Set<String> added = new HashSet<>();
         for (Component component : componentsOf.apply(record)) {
@@ -320,7 +320,7 @@ final class SchemaDescriber {
         declaredChanges.add(new DeclaredChange(recordName, components, dropped, added, expendable));
     }
 
-    void recordExplicitRequestName(Class<?> request) {
+    public void recordExplicitRequestName(Class<?> request) {
         if (WireNames.hasExplicitName(request)) {
             explicitNames.add(WireNames.nameOf(request));
         }
@@ -331,7 +331,7 @@ final class SchemaDescriber {
      *
      * @param location where the type occurs, such as {@code Counter.Add}, for error messages
      */
-    String describe(JavaType type, String location) {
+    public String describe(JavaType type, String location) {
         return collectProblems(() -> describeType(type, location));
     }
 
@@ -340,7 +340,7 @@ final class SchemaDescriber {
      *
      * @throws IllegalArgumentException from the outermost call, with one line for each problem
      */
-    String collectProblems(Supplier<String> description) {
+    public String collectProblems(Supplier<String> description) {
         String text = "";
         depth++;
         try {
@@ -478,7 +478,7 @@ final class SchemaDescriber {
     }
 
     /** Describes the components of a record, such as {@code (by: long)}. */
-    String describeComponents(JavaType type, String location) {
+    public String describeComponents(JavaType type, String location) {
         Set<JavaType> outer = conversionsInProgress;
         recordDepth++;
         conversionsInProgress = new HashSet<>();

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>States that are copied on each write share their collections freely, and many of those happen to be modifiable. So
  * a collection counts only inside a mutable object, or in a state that is known to be changed in place. Not thread safe.
  */
-final class StateStructure {
+public final class StateStructure {
     /** The mutable objects so far. Null until one has been found. */
     private @Nullable IdentityHashMap<Object, Place> visited;
 
@@ -43,7 +43,7 @@ final class StateStructure {
         visit(value, new Place(null, false), isChangedInPlace, 0);
     }
 
-    static StateStructure of(Object state, boolean isChangedInPlace) {
+    public static StateStructure of(Object state, boolean isChangedInPlace) {
         return new StateStructure(state, isChangedInPlace, false);
     }
 
@@ -52,7 +52,7 @@ final class StateStructure {
     }
 
     /** Describes a part of the structure that a decoded copy lacks. A constructor may have restored it. */
-    Optional<String> findLoss(Supplier<Object> copy) {
+    public Optional<String> findLoss(Supplier<Object> copy) {
         if (findings.isEmpty()) {
             return Optional.empty();
         }

@@ -69,7 +69,7 @@ public final class TextValueCodecs {
     private TextValueCodecs() {}
 
     /** Returns whether a text can be decoded as the supported type with the given simple name. */
-    static boolean isValidText(String typeName, String text) {
+    public static boolean isValidText(String typeName, String text) {
         return supportedTypes().stream()
                 .filter(type -> type.getSimpleName().equals(typeName))
                 .allMatch(type -> parserOf(type).apply(text).isPresent());

@@ -62,18 +62,6 @@ public final class TypeCodec {
         return new TypeCodec(WireCodec.typeFactory().constructType(type), type.getSimpleName());
     }
 
-    /** Creates a codec for a request to entities of a class. */
-    public static TypeCodec ofRequest(Class<?> entityClass, Class<?> request) {
-        return new TypeCodec(RequestTypes.resolveRequestType(request, entityClass), WireNames.displayName(request));
-    }
-
-    /** Creates a codec for the replies to a request to entities of a class. */
-    public static TypeCodec ofReply(Class<?> entityClass, Class<?> request) {
-        return new TypeCodec(
-                RequestTypes.resolveReplyType(RequestTypes.resolveRequestType(request, entityClass)),
-                "the reply to " + WireNames.displayName(request));
-    }
-
     /** Creates a codec for a generic type; {@code description} identifies its values in error messages. */
     public static TypeCodec of(JavaType type, String description) {
         return new TypeCodec(type, description);
@@ -99,7 +87,7 @@ public final class TypeCodec {
         return !SchemaDescriber.isDeeplyImmutable(type);
     }
 
-    JavaType type() {
+    public JavaType type() {
         return type;
     }
 
@@ -115,7 +103,7 @@ public final class TypeCodec {
     }
 
     /** Encodes a value that is known to be read back whole. */
-    Cbor encodeReadable(@Nullable Object value) {
+    public Cbor encodeReadable(@Nullable Object value) {
         return encode(writer(), value, Integer.MAX_VALUE);
     }
 
@@ -232,7 +220,7 @@ public final class TypeCodec {
                     ? FieldPlacements.encode(objectWriter, reader(), GenericRoot.wrap(type, value))
                     : CborEncoder.encode(objectWriter, GenericRoot.wrap(type, value));
             if (bytes.length > WireCodec.MAX_VALUE_BYTES) {
-                throw MessageLimit.exceeded(description + " cannot be encoded: it has " + bytes.length
+                throw WireCodec.tooLarge(description + " cannot be encoded: it has " + bytes.length
                         + " bytes, more than the " + WireCodec.MAX_VALUE_BYTES
                         + " that can be sent (muster.largest-message) or stored");
             }
@@ -349,7 +337,7 @@ public final class TypeCodec {
     }
 
     /** Returns whether a value equals the one that the bytes encode, whatever the order of its sets and maps. */
-    boolean encodesTo(Object value, Cbor encoded) {
+    public boolean encodesTo(Object value, Cbor encoded) {
         return CanonicalEncoding.encode(this, value)
                 .equals(CanonicalEncoding.encode(this, Objects.requireNonNull(decode(encoded))));
     }
@@ -359,7 +347,7 @@ public final class TypeCodec {
      *
      * @throws UnserializableMessage if the bytes are not a value of this type
      */
-    Decoded read(String storedName, Cbor encoded) {
+    public Decoded read(String storedName, Cbor encoded) {
         Object value = tryDecodePlain(encoded);
         return value == PlainDecoder.UNDECODED
                 ? read(reader(), storedName, encoded)
@@ -367,7 +355,7 @@ public final class TypeCodec {
     }
 
     /** Decodes a value with the {@link ChangeDetector}. A failure is reported as a change. */
-    Decoded readExactly(String storedName, Cbor encoded) {
+    public Decoded readExactly(String storedName, Cbor encoded) {
         try {
             return read(ChangeDetector.readerFor(type).withAttribute(Mode.class, Mode.EXACT), storedName, encoded);
         } catch (UnserializableMessage unreadable) {
@@ -395,7 +383,7 @@ public final class TypeCodec {
      *     have
      */
     @Nullable
-    Object decodeStrict(Cbor encoded) {
+    public Object decodeStrict(Cbor encoded) {
         Object plain = tryDecodePlain(encoded);
         if (plain != PlainDecoder.UNDECODED) {
             return plain;

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamWriteConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
@@ -101,6 +102,11 @@ public final class WireCodec {
     public static void warmUp() {
         TypeCodec codec = TypeCodec.of(WarmUpSample.class);
         codec.decodeStrict(codec.encodeWithMarks(new WarmUpSample(0, "", List.of())));
+    }
+
+    /** Returns the failure of a value that is too large, with the same kind of cause as for the limits of the parser. */
+    public static UnserializableMessage tooLarge(String message) {
+        return new UnserializableMessage(message, new StreamConstraintsException(message));
     }
 
     public static TypeFactory typeFactory() {

@@ -37,7 +37,7 @@ public final class WireNames {
      * an enum if one of its constants has a body. So are the JDK's types, which later JDKs may seal, as they did {@code
      * ZoneId}; the encoding must be the same on all of them.
      */
-    static boolean isSealedHierarchy(Class<?> type) {
+    public static boolean isSealedHierarchy(Class<?> type) {
         return (type.isSealed() || KotlinMetadata.of(type).kind() == KotlinMetadata.Kind.SEALED)
                 && !type.isEnum()
                 && !type.getName().startsWith("java.")
@@ -77,7 +77,7 @@ public final class WireNames {
         return Enum.class.isAssignableFrom(type) && !type.isEnum() && type != Enum.class;
     }
 
-    static boolean hasExplicitName(Class<?> type) {
+    public static boolean hasExplicitName(Class<?> type) {
         Wire wire = type.getAnnotation(Wire.class);
         return wire != null && !wire.value().isEmpty();
     }
@@ -93,7 +93,7 @@ public final class WireNames {
     }
 
     /** Returns the version from the {@link Wire} annotation of a class, or of the type that it is converted to. The default is 1. */
-    static int versionOf(Class<?> type) {
+    public static int versionOf(Class<?> type) {
         Wire wire = type.getAnnotation(Wire.class);
         if (wire == null && Converters.find(type) instanceof DeclaredConverter<?, ?> converter) {
             return versionOf(converter.declaration().supportedType());
@@ -111,11 +111,11 @@ public final class WireNames {
      * on.
      */
     public static String versionedNameOf(Class<?> request) {
-        return VersionedCodec.versionedName(nameOf(request), versionOf(request));
+        return versionedName(nameOf(request), versionOf(request));
     }
 
     /** Returns the leaf classes of a sealed hierarchy in declaration order, or the type itself if it is not sealed. */
-    static List<Class<?>> leafSubtypes(Class<?> type) {
+    public static List<Class<?>> leafSubtypes(Class<?> type) {
         List<Class<?>> leaves = new ArrayList<>();
         collectLeafSubtypes(type, leaves);
         return leaves;
@@ -145,5 +145,10 @@ public final class WireNames {
                             "the subclass " + name + " of " + displayName(type) + " is not on the class path"));
             collectLeafSubtypes(subclass, leaves);
         }
+    }
+
+    /** Returns a wire name, which from version 2 on includes the number, as in {@code Added@2}. */
+    public static String versionedName(String baseName, int version) {
+        return version == 1 ? baseName : baseName + "@" + version;
     }
 }

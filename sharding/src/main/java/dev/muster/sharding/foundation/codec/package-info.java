@@ -1,7 +1,4 @@
-/**
- * Serialization of the values that are sent between nodes or stored: the requests, replies, events and states of the
- * entity types in the protocol table. Values are encoded as CBOR.
- */
+/** Encodes the values of statically known types as CBOR and JSON. It depends on neither entities nor Pekko. */
 @Internal
 @NullMarked
 package dev.muster.sharding.foundation.codec;

@@ -1,7 +1,7 @@
 package dev.muster.sharding.foundation.request;
 
 import dev.muster.sharding.EntityException;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 
 /**
  * The entity type that a pending ask is addressed to. It supplies the protocol for decoding the reply, resends the

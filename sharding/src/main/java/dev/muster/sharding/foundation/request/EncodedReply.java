@@ -3,11 +3,11 @@ package dev.muster.sharding.foundation.request;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.Envelope;
-import dev.muster.sharding.foundation.codec.MessageLimit;
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.protocol.Envelope;
+import dev.muster.sharding.foundation.protocol.MessageLimit;
+import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,7 @@ package dev.muster.sharding.foundation.request;
 
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

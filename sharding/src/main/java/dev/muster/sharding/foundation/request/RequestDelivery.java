@@ -4,9 +4,9 @@ import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.ProtocolRegistry;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

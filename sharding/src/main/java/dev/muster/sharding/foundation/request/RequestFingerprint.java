@@ -2,7 +2,7 @@ package dev.muster.sharding.foundation.request;
 
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

@@ -1,8 +1,8 @@
 package dev.muster.sharding.foundation.request;
 
-import dev.muster.sharding.foundation.codec.ShardingStats;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 

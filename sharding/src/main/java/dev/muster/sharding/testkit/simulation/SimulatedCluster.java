@@ -7,7 +7,7 @@ import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
 import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.SuspendedSenders;
 import java.time.Duration;

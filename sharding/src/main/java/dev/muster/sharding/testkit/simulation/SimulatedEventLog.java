@@ -3,7 +3,7 @@ package dev.muster.sharding.testkit.simulation;
 import dev.muster.membership.store.InMemoryStore.Row;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.core.storage.StoredDeliveryState;
-import dev.muster.sharding.foundation.codec.DeletionHold;
+import dev.muster.sharding.foundation.protocol.DeletionHold;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
 import dev.muster.sharding.core.storage.PatchedState;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Duration;
 import java.util.ArrayList;

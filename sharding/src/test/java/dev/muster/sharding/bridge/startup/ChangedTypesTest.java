@@ -11,7 +11,7 @@ import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.TestProtocols;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.net.URL;

@@ -9,7 +9,7 @@ import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.persistence.SelectedSnapshot;

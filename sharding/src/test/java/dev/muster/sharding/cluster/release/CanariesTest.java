@@ -14,7 +14,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.bridge.startup.StoredDataCheck;
 import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.testkit.simulation.FaultInjector;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;

@@ -8,7 +8,7 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.cluster.release.DrawnType.Field;
 import dev.muster.sharding.cluster.release.DrawnType.Kind;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;

@@ -10,7 +10,7 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -12,7 +12,7 @@ import dev.muster.sharding.cluster.release.ReleaseLineage.Edition;
 import dev.muster.sharding.cluster.release.ReleaseLineage.Hosted;
 import dev.muster.sharding.cluster.release.ReleaseLineage.Totals;
 import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.testkit.simulation.FaultInjector;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;

@@ -2,8 +2,8 @@ package dev.muster.sharding.cluster.release;
 
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
-import dev.muster.sharding.foundation.codec.RolloutGuard;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.RolloutGuard;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.codec.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -10,7 +10,7 @@ import dev.muster.sharding.cluster.transport.RemoteAsk;
 import dev.muster.sharding.cluster.transport.StreamBatch;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.cluster.transport.StreamItemCodec;
-import dev.muster.sharding.foundation.codec.ShardingStats;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.io.NotSerializableException;
 import java.util.Arrays;

@@ -19,6 +19,7 @@ import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.WireBean;
 import dev.muster.sharding.foundation.codec.StoredBeans.Invoice;
 import dev.muster.sharding.foundation.json.JsonCodec;
+import dev.muster.sharding.foundation.protocol.SnapshotSchema;
 import java.sql.Time;
 import java.sql.Timestamp;
 import java.time.Instant;

@@ -12,6 +12,8 @@ import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.WireBean;
 import dev.muster.sharding.cluster.release.ProtocolConflicts;
+import dev.muster.sharding.foundation.protocol.RolloutGuard;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -7,6 +7,8 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.foundation.protocol.RolloutGuard;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.util.List;
 import java.util.Objects;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.TestProtocols;
+import dev.muster.sharding.foundation.protocol.RolloutGuard;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.muster.sharding.foundation.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.sharding.foundation.protocol.NarrowerReaders;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

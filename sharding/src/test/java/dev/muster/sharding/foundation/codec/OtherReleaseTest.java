@@ -7,6 +7,8 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.UpcastRegistry;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;

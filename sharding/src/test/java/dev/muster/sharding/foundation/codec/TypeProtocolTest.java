@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.UpcastRegistry;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -15,6 +15,8 @@ import dev.muster.sharding.Wire;
 import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
 import dev.muster.sharding.core.storage.StoredEvent;
 import dev.muster.sharding.core.storage.StoredState;
+import dev.muster.sharding.foundation.protocol.ShardingStats;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.io.NotSerializableException;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;

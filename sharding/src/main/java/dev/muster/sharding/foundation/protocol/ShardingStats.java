@@ -1,4 +1,4 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.concurrent.atomic.LongAdder;

@@ -1,6 +1,12 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.SchemaDescriber;
+import dev.muster.sharding.foundation.codec.TypeCodec;
+import dev.muster.sharding.foundation.codec.WireCodec;
+import dev.muster.sharding.foundation.codec.WireNames;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +30,7 @@ public final class CodecRoundTrip {
     /** Encodes a request as an outbox message. */
     public static EncodedValue encodeRequest(Class<?> entityClass, Object request) {
         Class<?> type = request.getClass();
-        TypeCodec codec =
-                new TypeCodec(RequestTypes.resolveRequestType(type, entityClass), WireNames.displayName(type));
+        TypeCodec codec = TypeCodec.of(RequestTypes.resolveRequestType(type, entityClass), WireNames.displayName(type));
         return new EncodedValue(WireNames.versionedNameOf(type), codec.encodeForStorage(request));
     }
 
@@ -51,7 +56,7 @@ public final class CodecRoundTrip {
 
     private static @Nullable Object roundTrip(JavaType type, @Nullable Object value, String description) {
         new SchemaDescriber(description).describe(type, description);
-        TypeCodec codec = new TypeCodec(type, description);
+        TypeCodec codec = TypeCodec.of(type, description);
         Cbor encoded = codec.encode(value);
         MessageLimit.requireFitsConfiguredLimit(description, encoded);
         return codec.decode(encoded);

@@ -1,4 +1,4 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 /**
  * Marker interface for the messages and stored records that the sharding serializer handles. The serialization binding

@@ -1,4 +1,4 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import dev.muster.membership.marker.GuardedBy;
 import java.time.Duration;

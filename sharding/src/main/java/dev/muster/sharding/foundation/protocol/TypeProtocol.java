@@ -1,11 +1,30 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.RequestTypes.RequestType;
-import dev.muster.sharding.foundation.codec.UpcastRegistry.Downcast;
+import dev.muster.sharding.foundation.codec.BeanClass;
+import dev.muster.sharding.foundation.codec.CanonicalEncoding;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.Component;
+import dev.muster.sharding.foundation.codec.DeclaredConversions;
+import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.codec.EarlierForms;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.KotlinClass;
+import dev.muster.sharding.foundation.codec.Mappers;
+import dev.muster.sharding.foundation.codec.PlainCanonicalEncoder;
+import dev.muster.sharding.foundation.codec.PresenceMarks;
+import dev.muster.sharding.foundation.codec.ProtobufPlaces;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.SchemaDescriber;
+import dev.muster.sharding.foundation.codec.StateStructure;
+import dev.muster.sharding.foundation.codec.TypeCodec;
+import dev.muster.sharding.foundation.codec.WireCodec;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.protocol.RequestTypes.RequestType;
+import dev.muster.sharding.foundation.protocol.UpcastRegistry.Downcast;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.spi.StoresState;
@@ -298,7 +317,7 @@ public final class TypeProtocol {
     }
 
     /** Returns the names of the components of a stored request that look empty, but have a value. */
-    Set<String> findMarkedComponents(EncodedValue stored) {
+    public Set<String> findMarkedComponents(EncodedValue stored) {
         if (!schema.readableRequestNames().contains(stored.name())) {
             return Set.of(); // A forwarder passes on what another release has encoded.
         }
@@ -659,7 +678,7 @@ public final class TypeProtocol {
     }
 
     private static String withVersion(String baseName, JavaType type) {
-        return VersionedCodec.versionedName(baseName, WireNames.versionOf(type.getRawClass()));
+        return WireNames.versionedName(baseName, WireNames.versionOf(type.getRawClass()));
     }
 
     private void addEvents(Class<?> entityClass, int applyVersion, SchemaDescriber describer) {

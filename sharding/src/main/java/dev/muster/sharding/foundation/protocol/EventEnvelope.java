@@ -1,6 +1,9 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import com.fasterxml.jackson.databind.JavaType;
+import dev.muster.sharding.foundation.codec.Converters;
+import dev.muster.sharding.foundation.codec.KotlinValueClass;
+import dev.muster.sharding.foundation.codec.WireCodec;
 import java.lang.reflect.Modifier;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,7 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
 import dev.muster.sharding.foundation.schema.WriteRisks;

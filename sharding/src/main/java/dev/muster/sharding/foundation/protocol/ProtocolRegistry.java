@@ -1,4 +1,4 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.threads.PerSystemExtensionId;

@@ -1,4 +1,4 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,7 +1,11 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.SchemaDescriber;
+import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
@@ -55,7 +59,7 @@ public final class SnapshotSchema {
     }
 
     /** How the components in a snapshot, at any depth, match those of its type. */
-    enum ComponentMatch {
+    public enum ComponentMatch {
         EXACT,
         EXTRA,
         MISSING
@@ -65,8 +69,7 @@ public final class SnapshotSchema {
         String entityTypeName = schema.typeName();
         this.states = states;
         this.applyVersion = applyVersion;
-        this.currentStateName =
-                VersionedCodec.versionedName(entityTypeName, WireNames.versionOf(stateType.getRawClass()));
+        this.currentStateName = WireNames.versionedName(entityTypeName, WireNames.versionOf(stateType.getRawClass()));
         this.applyVersionPrefix = applyVersion + "-";
         this.fingerprint = applyVersionPrefix + hashSchema(entityTypeName, stateType);
     }
@@ -138,11 +141,11 @@ public final class SnapshotSchema {
      * Returns whether a snapshot that another release wrote with the same apply version could be used if its events
      * were deleted.
      */
-    boolean isUsableWithoutEvents(EncodedValue snapshot) {
+    public boolean isUsableWithoutEvents(EncodedValue snapshot) {
         return usabilityOf(snapshot, applyVersionPrefix + "another") != Usability.UNUSABLE;
     }
 
-    ComponentMatch matchOf(EncodedValue snapshot) {
+    public ComponentMatch matchOf(EncodedValue snapshot) {
         try {
             Decoded decoded = states.read(snapshot);
             if (!decoded.absent().isEmpty()) {

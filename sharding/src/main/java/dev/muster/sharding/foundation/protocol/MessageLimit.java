@@ -1,9 +1,10 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.WireCodec;
 
 /**
  * The maximum encoded size of a request or reply. It applies to local and remote messages, and in tests.
@@ -55,12 +56,8 @@ public record MessageLimit(int bytes, String origin) {
      */
     public void requireFits(String description, Cbor encoded) {
         if (encoded.size() > bytes) {
-            throw exceeded(description + " has " + encoded.size() + " bytes, more than the " + bytes + " " + origin);
+            throw WireCodec.tooLarge(
+                    description + " has " + encoded.size() + " bytes, more than the " + bytes + " " + origin);
         }
-    }
-
-    /** Returns the failure of a value that is too large, with the same kind of cause as for the limits of the parser. */
-    static UnserializableMessage exceeded(String message) {
-        return new UnserializableMessage(message, new StreamConstraintsException(message));
     }
 }

@@ -1,11 +1,18 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.UpcastRegistry.Downcast;
-import dev.muster.sharding.foundation.codec.UpcastRegistry.RequestUpcast;
+import dev.muster.sharding.foundation.codec.Component;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.SchemaDescriber;
+import dev.muster.sharding.foundation.codec.TypeCodec;
+import dev.muster.sharding.foundation.codec.WireCodec;
+import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.protocol.UpcastRegistry.Downcast;
+import dev.muster.sharding.foundation.protocol.UpcastRegistry.RequestUpcast;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -23,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * The request types of one entity type and their reply types, as the entity's class declares them. Effectively
  * immutable once the owning {@link TypeProtocol} has been constructed.
  */
-final class RequestTypes {
+public final class RequestTypes {
     private final Class<?> entityClass;
     private final String entityName;
     private final Map<String, RequestType> byName = new HashMap<>();
@@ -69,8 +76,8 @@ final class RequestTypes {
         RequestType requestType = new RequestType(
                 WireNames.versionedNameOf(request),
                 request,
-                new TypeCodec(type, location),
-                new TypeCodec(reply, "the reply to " + location),
+                TypeCodec.of(type, location),
+                TypeCodec.of(reply, "the reply to " + location),
                 null);
         register(requestType);
         byClass.put(request, requestType);
@@ -94,7 +101,7 @@ final class RequestTypes {
                     + WireNames.displayName(upcast.current()) + ", which has no handler; add on("
                     + upcast.current().getSimpleName() + ".class, ...)");
         }
-        TypeCodec codec = new TypeCodec(WireCodec.typeFactory().constructType(legacy), location);
+        TypeCodec codec = TypeCodec.of(WireCodec.typeFactory().constructType(legacy), location);
         RequestType requestType = new RequestType(
                 WireNames.versionedNameOf(legacy), current.type(), codec, current.reply(), upcast.function());
         register(requestType);
@@ -146,6 +153,18 @@ final class RequestTypes {
                 .sorted(Comparator.comparing(RequestType::name))
                 .<Class<?>>map(requestType -> requestType.request().type().getRawClass())
                 .toList();
+    }
+
+    /** Creates a codec for a request to entities of a class. */
+    public static TypeCodec requestCodecOf(Class<?> entityClass, Class<?> request) {
+        return TypeCodec.of(resolveRequestType(request, entityClass), WireNames.displayName(request));
+    }
+
+    /** Creates a codec for the replies to such a request. */
+    public static TypeCodec replyCodecOf(Class<?> entityClass, Class<?> request) {
+        return TypeCodec.of(
+                resolveReplyType(resolveRequestType(request, entityClass)),
+                "the reply to " + WireNames.displayName(request));
     }
 
     Collection<RequestType> all() {

@@ -1,4 +1,4 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import com.fasterxml.jackson.databind.JavaType;
 import java.util.List;

@@ -1,7 +1,16 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.ChangeDetector;
+import dev.muster.sharding.foundation.codec.Component;
+import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.SchemaDescriber;
+import dev.muster.sharding.foundation.codec.TypeCodec;
+import dev.muster.sharding.foundation.codec.WireCodec;
+import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -45,10 +54,6 @@ final class VersionedCodec {
         this.kind = kind;
     }
 
-    static String versionedName(String baseName, int version) {
-        return version == 1 ? baseName : baseName + "@" + version;
-    }
-
     void addCurrent(String baseName, JavaType type) {
         String description =
                 isForEvents() ? WireNames.displayName(type.getRawClass()) : "the state of " + entityTypeName;
@@ -58,8 +63,8 @@ final class VersionedCodec {
 
     /** Registers a legacy version together with the upcast that converts it. */
     void addLegacy(String baseName, JavaType type, Function<Object, Object> upcast) {
-        String description =
-                "the earlier " + kind + " " + versionedName(baseName, WireNames.versionOf(type.getRawClass()));
+        String description = "the earlier " + kind + " "
+                + WireNames.versionedName(baseName, WireNames.versionOf(type.getRawClass()));
         add(baseName, type, description, upcast);
     }
 
@@ -67,7 +72,7 @@ final class VersionedCodec {
     void requireAllVersionsReadable() {
         currentVersions.forEach((baseName, current) -> {
             for (int version = 1; version < current; version++) {
-                if (!byName.containsKey(versionedName(baseName, version))) {
+                if (!byName.containsKey(WireNames.versionedName(baseName, version))) {
                     throw new IllegalArgumentException(
                             entityTypeName + " cannot read version " + version + " of the " + kind + " " + baseName
                                     + ", which may be stored; add " + (isForEvents() ? "upcast" : "upcastState")
@@ -82,7 +87,7 @@ final class VersionedCodec {
     }
 
     EncodedValue encodeCurrent(String baseName, Object value, BiFunction<TypeCodec, Object, Cbor> encoding) {
-        String name = versionedName(baseName, currentVersions.getOrDefault(baseName, 1));
+        String name = WireNames.versionedName(baseName, currentVersions.getOrDefault(baseName, 1));
         Version registered = byName.get(name);
         if (registered == null || !registered.type().getRawClass().isInstance(value)) {
             throw new UnserializableMessage(
@@ -96,7 +101,8 @@ final class VersionedCodec {
         SchemaDescriber describer = new SchemaDescriber(entityTypeName);
         byName.forEach((name, version) -> {
             String baseName = EntitySchema.stripVersion(name);
-            if (!includesLegacy && !name.equals(versionedName(baseName, currentVersions.getOrDefault(baseName, 0)))) {
+            if (!includesLegacy
+                    && !name.equals(WireNames.versionedName(baseName, currentVersions.getOrDefault(baseName, 0)))) {
                 return;
             }
             JavaType stored = version.encoder().type();
@@ -143,7 +149,7 @@ final class VersionedCodec {
      * earlier release.
      */
     EncodedValue encodeAsDeclaredVersion(String baseName, Object value) {
-        String name = versionedName(baseName, WireNames.versionOf(value.getClass()));
+        String name = WireNames.versionedName(baseName, WireNames.versionOf(value.getClass()));
         Version registered = byName.get(name);
         if (registered == null) {
             throw new UnserializableMessage(entityTypeName + " reads no " + kind + " [" + name + "], only "
@@ -157,13 +163,13 @@ final class VersionedCodec {
                 : WireCodec.typeFactory().constructType(value.getClass());
         return new EncodedValue(
                 name,
-                new TypeCodec(type, "the " + kind + " [" + name + "]")
+                TypeCodec.of(type, "the " + kind + " [" + name + "]")
                         .encode(isRegisteredClass ? registered.wrap(value) : value));
     }
 
     /** Encodes the result of a downcast. */
     EncodedValue encodeLegacy(String baseName, Class<?> legacy, Object value) {
-        String name = versionedName(baseName, WireNames.versionOf(legacy));
+        String name = WireNames.versionedName(baseName, WireNames.versionOf(legacy));
         Version registered = byName.get(name);
         if (registered == null || !registered.type().getRawClass().isInstance(value)) {
             throw new UnserializableMessage(entityTypeName + " has no earlier " + kind + " "
@@ -221,9 +227,9 @@ final class VersionedCodec {
 
     private void add(String baseName, JavaType type, String description, Function<Object, Object> upcast) {
         JavaType stored = isForEvents() ? EventEnvelope.storedTypeOf(type) : type;
-        String name = versionedName(baseName, WireNames.versionOf(type.getRawClass()));
+        String name = WireNames.versionedName(baseName, WireNames.versionOf(type.getRawClass()));
         Version registered =
-                new Version(type, new TypeCodec(stored, description), new TypeCodec(stored, describe(name)), upcast);
+                new Version(type, TypeCodec.of(stored, description), TypeCodec.of(stored, describe(name)), upcast);
         Version other = byName.putIfAbsent(name, registered);
         if (other != null && other.type().equals(type)) {
             throw new IllegalArgumentException(entityTypeName + " has an upcast for " + name + ", which is still its "

@@ -1,6 +1,8 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.foundation.codec.Decoded;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.schema.ComponentHistory;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.foundation.schema.Waiver;

@@ -1,5 +1,10 @@
-package dev.muster.sharding.foundation.codec;
+package dev.muster.sharding.foundation.protocol;
 
+import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.InitialNotes;
+import dev.muster.sharding.foundation.codec.TextValueCodecs;
+import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
@@ -28,7 +33,7 @@ public record OtherRelease(Map<String, TypeProtocol> localProtocols, Map<String,
      *
      * @param senderType the type of the entity that stores the request
      */
-    Optional<String> findUnreadableInRequest(String senderType, String receiverType, EncodedValue request) {
+    public Optional<String> findUnreadableInRequest(String senderType, String receiverType, EncodedValue request) {
         EntitySchema reader = otherSchemas.get(receiverType);
         if (reader == null) {
             // If the other release hosts neither type, it never reads the request.
