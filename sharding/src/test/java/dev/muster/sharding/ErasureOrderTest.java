@@ -77,6 +77,54 @@ class ErasureOrderTest {
         assertThat(cluster.notes("account")).containsExactly("opened", "deposit");
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void an_overtaken_erasure_by_the_entitys_own_work_is_counted_as_rejected(Programmable.OwnWork source) {
+        blockErasure();
+        cluster.run("account", self -> self.requestAsOwnWork(source, new Erase()));
+        long rejectionsBefore = unhandledRejections();
+
+        depositAfter(Interruption.NONE);
+
+        assertThat(cluster.notes("account")).containsExactly("opened", "deposit");
+        assertThat(unhandledRejections()).isEqualTo(rejectionsBefore + 1);
+
+        cluster.run("account", self -> self.requestAsOwnWork(source, new Erase()));
+        cluster.awaitNotes("account");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MOVE", "RESTART"})
+    void the_erasing_result_of_a_pipe_keeps_its_position(Interruption interruption) {
+        blockErasure();
+        cluster.run("account", self -> self.requestAsOwnWork(Programmable.OwnWork.PIPE, new Erase()));
+        cluster.kit().advance(Duration.ofSeconds(2));
+        cluster.run(
+                "payer",
+                self -> self.send("account", List.of(new Note("deposit"))).thenDone());
+        cluster.kit().advance(Duration.ofMillis(50));
+
+        interrupt(interruption);
+        unblock();
+
+        assertThat(cluster.notes("account")).containsExactly("opened", "deposit");
+    }
+
+    @Test
+    void a_timer_that_replaces_an_overtaken_one_erases() {
+        blockErasure();
+        cluster.run("account", self -> self.requestAsOwnWork(Programmable.OwnWork.TIMER, new Erase()));
+        cluster.kit().advance(Duration.ofSeconds(2));
+
+        cluster.run("account", self -> {
+            self.requestAsOwnWork(Programmable.OwnWork.TIMER, new Erase());
+            return self.note("deposit").thenDone();
+        });
+        unblock();
+
+        assertThat(cluster.notes("account")).isEmpty();
+    }
+
     @Test
     void writes_wait_behind_an_erasing_message_that_is_being_confirmed() {
         cluster.entity("account").await(new Note("opened"));

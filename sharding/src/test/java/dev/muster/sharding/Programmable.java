@@ -1,11 +1,17 @@
 package dev.muster.sharding;
 
+import dev.muster.sharding.bridge.EntityTypeAccess;
+import dev.muster.sharding.foundation.subscription.FollowedSource;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Flow;
+import java.util.concurrent.SubmissionPublisher;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -21,6 +27,12 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
     static final Queue<String> PASSIVATIONS = new ConcurrentLinkedQueue<>();
 
     private static final Map<String, Function<Programmable, Effect<Void>>> SCRIPTS = new ConcurrentHashMap<>();
+
+    enum OwnWork {
+        PIPE,
+        TIMER,
+        SUBSCRIPTION
+    }
 
     record Noted(String text) {}
 
@@ -79,6 +91,27 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
 
     Effect<Void> erase() {
         return forget().thenDone();
+    }
+
+    /** Sends this entity a request through a pipe, a timer or a subscription. */
+    Effect<Void> requestAsOwnWork(OwnWork source, Request<Programmable, Void> request) {
+        switch (source) {
+            case PIPE -> pipe(CompletableFuture.completedFuture(request), result -> result);
+            case TIMER -> timers().after("timer", Duration.ZERO, request);
+            case SUBSCRIPTION -> {
+                SubmissionPublisher<String> publisher = new SubmissionPublisher<>(Runnable::run, 1);
+                Flow.Publisher<String> once = subscriber -> {
+                    publisher.subscribe(subscriber);
+                    publisher.submit("");
+                };
+                EntityTypeAccess.get()
+                        .behaviorOf(this)
+                        .follow(
+                                "source",
+                                new FollowedSource<>(once, element -> request, cause -> request, any -> false));
+            }
+        }
+        return done();
     }
 
     /** Returns a write that adds messages for one receiver to the outbox. */

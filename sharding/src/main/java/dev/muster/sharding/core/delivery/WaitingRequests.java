@@ -108,13 +108,15 @@ public final class WaitingRequests {
         return null;
     }
 
-    /** Adds an erasure that has to wait, unless an earlier attempt has done that. Returns whether it is new. */
+    /** Adds an erasure that has to wait, or renews the entry of its earlier attempt. Returns whether it is new. */
     public boolean addErasure(long id, long expiresAtMillis) {
-        boolean isNew = find(id) == null;
-        if (isNew) {
+        WaitingRequest earlier = find(id);
+        if (earlier == null) {
             change(new WaitingRequest(lastNumber + 1, id, expiresAtMillis, false));
+        } else if (earlier.expiresAtMillis() < expiresAtMillis) {
+            change(new WaitingRequest(earlier.number(), id, expiresAtMillis, earlier.isOvertaken()));
         }
-        return isNew;
+        return earlier == null;
     }
 
     /** Makes later writes wait for the erasure that has just been added, instead of overtaking it. */

@@ -110,7 +110,7 @@ final class ErasureOrder {
         if (own == null || (erases && !own.isOvertaken())) {
             return;
         }
-        if (turn.isFromCaller() && turn.keyedId() == null) { // Any other input may come again.
+        if (!turn.isStoredWork() && turn.keyedId() == null) { // Any other input may come again.
             waiting.end(own);
         }
         if (erases) {
@@ -189,14 +189,22 @@ final class ErasureOrder {
         if (delivery.key() instanceof OutboxMessageKey key) {
             return WaitingRequests.idOf("message " + key.origin().generation() + " " + key.number());
         }
+        return idOfRequest(delivery.request(), instance);
+    }
+
+    static long idOfRequest(Object request, EntityInstance instance) {
         try {
-            EncodedValue request = delivery.request() instanceof EncodedValue encoded
-                    ? encoded
-                    : instance.typeContext().protocol().encodeSentRequest(delivery.request());
-            return WaitingRequests.idOf(request.name(), request.cbor().bytes());
+            EncodedValue encoded = request instanceof EncodedValue value
+                    ? value
+                    : instance.typeContext().protocol().encodeSentRequest(request);
+            return WaitingRequests.idOf(encoded.name(), encoded.cbor().bytes());
         } catch (RuntimeException unserializable) { // Such a request cannot leave this node.
-            return WaitingRequests.idOf(delivery.request().getClass().getName());
+            return WaitingRequests.idOf(request.getClass().getName());
         }
+    }
+
+    static long expiryOfUnstoredInput(EntityInstance instance) {
+        return instance.mailbox().platform().currentTimeMillis() + TELL_EXPIRY.toMillis();
     }
 
     static long expiryOf(RequestDelivery delivery, EntityInstance instance) {
@@ -205,7 +213,8 @@ final class ErasureOrder {
         }
         ExpiringAsk ask = delivery.expiringAsk();
         long remainingMillis = ask == null ? -1 : ask.callerRemainingMillis();
-        return instance.mailbox().platform().currentTimeMillis()
-                + (remainingMillis < 0 ? TELL_EXPIRY.toMillis() : remainingMillis);
+        return remainingMillis < 0
+                ? expiryOfUnstoredInput(instance)
+                : instance.mailbox().platform().currentTimeMillis() + remainingMillis;
     }
 }

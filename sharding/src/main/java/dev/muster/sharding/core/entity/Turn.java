@@ -85,7 +85,17 @@ public class Turn {
 
     /** Returns the time after which an input that waits no longer comes again. */
     long waitExpiryMillis() {
-        return WaitingRequests.NEVER;
+        return isStoredWork() ? WaitingRequests.NEVER : ErasureOrder.expiryOfUnstoredInput(instance);
+    }
+
+    /** Returns the {@link #waitId} of an input that cannot outlive its instance, and is not the same as an equal one. */
+    protected static OptionalLong waitIdOfIdentity(Object input) {
+        return OptionalLong.of(WaitingRequests.idOf("local " + System.identityHashCode(input)));
+    }
+
+    /** Returns the {@link #waitId} that a request would have as a tell. */
+    protected final OptionalLong waitIdOfTell(Object request) {
+        return OptionalLong.of(ErasureOrder.idOfRequest(request, instance));
     }
 
     /** Returns whether the write is a step of the input's wait, so that its handler will run again. */

@@ -14,6 +14,7 @@ import dev.muster.sharding.foundation.subscription.FollowedSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -222,6 +223,11 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
             @Override
             protected Object rerunId() {
                 return Followed.this;
+            }
+
+            @Override
+            protected OptionalLong waitId() {
+                return waitIdOfIdentity(Followed.this);
             }
 
             @Override

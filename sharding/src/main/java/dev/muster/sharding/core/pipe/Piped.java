@@ -11,6 +11,7 @@ import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -118,6 +119,11 @@ public record Piped(
         @Override
         protected Object rerunId() {
             return result.sink;
+        }
+
+        @Override
+        protected OptionalLong waitId() {
+            return produced == null ? OptionalLong.empty() : waitIdOfTell(produced);
         }
 
         @Override

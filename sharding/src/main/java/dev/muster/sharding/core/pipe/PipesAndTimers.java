@@ -343,6 +343,11 @@ public final class PipesAndTimers implements EntityFeature {
             }
 
             @Override
+            protected OptionalLong waitId() {
+                return timer.period() == null ? waitIdOfIdentity(timer) : OptionalLong.empty();
+            }
+
+            @Override
             protected void retryLater(RuntimeException reason) {
                 if (timer.period() == null) {
                     timers().start(timer, retryDelayFor(reason));
