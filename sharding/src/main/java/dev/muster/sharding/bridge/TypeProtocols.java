@@ -104,7 +104,8 @@ public final class TypeProtocols {
     public List<String> schemaLines() {
         return types.values().stream()
                 .flatMap(type -> Stream.concat(
-                        Stream.concat(type.schema().lines().stream(), type.protobufLines().stream()),
+                        Stream.of(type.schema().lines(), type.schema().numberMarks(), type.protobufLines())
+                                .flatMap(List::stream),
                         type.isEventSourced()
                                 ? Stream.of(retentionLine(type.name(), typesWithRetention.contains(type.name())))
                                 : PlanOptionality.markOf(type).stream()))

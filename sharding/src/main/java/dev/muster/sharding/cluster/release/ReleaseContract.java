@@ -121,7 +121,11 @@ public record ReleaseContract(
         }
 
         TypeContract(List<String> lines) {
-            this(lines, List.of(), List.of(), false, new TreeSet<>(), List.of(), List.of());
+            this(lines, List.of());
+        }
+
+        TypeContract(List<String> lines, List<String> marks) {
+            this(lines, List.of(), List.of(), false, new TreeSet<>(), List.of(), marks);
         }
 
         TypeContract withAborted(List<String> stored) {
@@ -554,7 +558,8 @@ public record ReleaseContract(
     private SortedMap<String, EntitySchema> hostedSchemas() {
         return EntitySchema.parse(types.entrySet().stream()
                 .filter(type -> !absentTypes.contains(type.getKey()))
-                .flatMap(type -> type.getValue().currentLines().stream())
+                .flatMap(type ->
+                        Stream.concat(type.getValue().currentLines().stream(), type.getValue().marks().stream()))
                 .toList());
     }
 
@@ -622,6 +627,7 @@ public record ReleaseContract(
      *   <li>{@code ^} for a type and one of its releases
      *   <li>{@code /} and {@code //} for a namesake that is not stored, or only in legacy versions
      *   <li>{@code ///} for whether a workflow's plan is optional
+     *   <li>{@code ////} for a line with the numbers of namesakes
      *   <li>{@code >} for the steps of a workflow
      *   <li>{@code -} for an absent type
      *   <li>{@code +} and a protocol hash for a line of a joined release

@@ -107,11 +107,13 @@ public final class RolloutCheck {
 
     private static Stream<Incompatibility> findLostSnapshots(
             TypeProtocol protocol, EntitySchema previous, boolean isRollback) {
-        List<String> unchanged = protocol.isEventSourced()
-                ? protocol.snapshotSchema().findUnchangedLines(protocol.schema(), previous)
-                : List.of();
-        EntitySchema older = previous.withoutNamesakesOf(unchanged);
-        EntitySchema newer = protocol.schema().withoutNamesakesOf(unchanged);
+        EntitySchema older = previous;
+        EntitySchema newer = protocol.schema();
+        if (protocol.isEventSourced() && !previous.isExact()) {
+            List<String> unchanged = protocol.snapshotSchema().findUnchangedLines(newer, older);
+            older = older.withoutNamesakesOf(unchanged);
+            newer = newer.withoutNamesakesOf(unchanged);
+        }
         return new SchemaComparison(isRollback ? newer : older, isRollback ? older : newer, name -> false)
                 .findRisksInSnapshots().stream()
                         .filter(risk -> risk.kind() != DataRisk.Kind.UNLIKELY)
@@ -122,7 +124,7 @@ public final class RolloutCheck {
         SortedMap<String, ReleaseContract.TypeContract> typeContracts = new TreeMap<>();
         types.forEach((name, schema) -> {
             if (schema.isPersistent()) {
-                typeContracts.put(name, new ReleaseContract.TypeContract(schema.lines()));
+                typeContracts.put(name, new ReleaseContract.TypeContract(schema.lines(), schema.numberMarks()));
             }
         });
         return new ReleaseContract(typeContracts);

@@ -2,6 +2,7 @@ package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.foundation.schema.DeclaredChange;
+import dev.muster.sharding.foundation.schema.Namesakes;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
@@ -28,6 +29,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -105,20 +107,28 @@ public final class SchemaDescriber {
 
     private final Function<Class<?>, List<Component>> componentsOf;
     private final Set<Class<?>> foundInComponents = new HashSet<>();
+    private final @Nullable Namesakes namesakes;
     private int recordDepth;
 
     public SchemaDescriber(String entityTypeName) {
-        this(entityTypeName, Component::listOf);
+        this(entityTypeName, Component::listOf, null);
     }
 
-    private SchemaDescriber(String entityTypeName, Function<Class<?>, List<Component>> componentsOf) {
+    /** Creates a describer whose texts have provisional numbers, apart from the {@link #hashedLines}. */
+    public SchemaDescriber(String entityTypeName, Namesakes namesakes) {
+        this(entityTypeName, Component::listOf, namesakes);
+    }
+
+    private SchemaDescriber(
+            String entityTypeName, Function<Class<?>, List<Component>> componentsOf, @Nullable Namesakes namesakes) {
+        this.namesakes = namesakes;
         this.entityTypeName = entityTypeName;
         this.componentsOf = componentsOf;
     }
 
     /** Returns a describer that needs no {@link BeanClass}, and so can decide which fields that class stores. */
     static SchemaDescriber withoutInternalFields() {
-        return new SchemaDescriber("", BeanProperties::withoutInternalFields);
+        return new SchemaDescriber("", BeanProperties::withoutInternalFields, null);
     }
 
     /** Returns whether a component of a described record can contain a class. */
@@ -262,7 +272,7 @@ public final class SchemaDescriber {
      * hash uses.
      */
     public List<String> hashedLines() {
-        return mergeWithTypeLines(enumLinesByToString);
+        return mergeWithTypeLines(enumLinesByToString, Namesakes::withoutNumbers);
     }
 
     /**
@@ -270,12 +280,12 @@ public final class SchemaDescriber {
      * releases.
      */
     public List<String> comparableLines() {
-        return mergeWithTypeLines(enumLinesByName);
+        return mergeWithTypeLines(enumLinesByName, line -> line);
     }
 
-    private List<String> mergeWithTypeLines(Set<String> enumLines) {
-        TreeSet<String> all = new TreeSet<>(typeLines);
-        all.addAll(enumLines);
+    private List<String> mergeWithTypeLines(Set<String> enumLines, UnaryOperator<String> format) {
+        TreeSet<String> all = new TreeSet<>(enumLines);
+        typeLines.forEach(line -> all.add(format.apply(line)));
         return List.copyOf(all);
     }
 
@@ -394,13 +404,14 @@ public final class SchemaDescriber {
                     + describe(type.getContentType(), location) + ">";
         }
         if (raw.isEnum()) {
-            String line = entityTypeName + " enum " + WireNames.nameOf(raw);
-            enumLinesByToString.add(line + Arrays.toString(raw.getEnumConstants()));
-            enumLinesByName.add(line
+            String start = entityTypeName + " enum ";
+            enumLinesByToString.add(start + WireNames.nameOf(raw) + Arrays.toString(raw.getEnumConstants()));
+            enumLinesByName.add(start
+                    + referTo(type)
                     + Arrays.stream(raw.getEnumConstants())
                             .map(constant -> ((Enum<?>) constant).name())
                             .toList());
-            return WireNames.nameOf(raw);
+            return referTo(type);
         }
         if (Component.isRecordLike(raw)) {
             return describeRecord(type, location);
@@ -511,16 +522,21 @@ public final class SchemaDescriber {
 
     private String describeRecord(JavaType type, String location) {
         if (seen.add(type)) {
-            typeLines.add(entityTypeName + " record " + WireNames.nameOf(type.getRawClass())
-                    + describeComponents(type, location));
+            typeLines.add(entityTypeName + " record " + referTo(type) + describeComponents(type, location));
         }
-        return WireNames.nameOf(type.getRawClass());
+        return referTo(type);
+    }
+
+    private String referTo(JavaType type) {
+        String name = WireNames.nameOf(type.getRawClass());
+        return namesakes == null ? name : namesakes.referTo(name, type.toCanonical());
     }
 
     private String describeSealedType(JavaType type, String location) {
         String name = WireNames.nameOf(type.getRawClass());
         if (seen.add(type)) {
             Map<String, Class<?>> names = new LinkedHashMap<>();
+            Map<String, String> references = new TreeMap<>();
             for (Class<?> leaf : WireNames.leafSubtypes(type.getRawClass())) {
                 Class<?> other = names.putIfAbsent(WireNames.nameOf(leaf), leaf);
                 if (other != null) {
@@ -538,12 +554,14 @@ public final class SchemaDescriber {
                             + WireNames.displayName(leaf) + " has a conversion, but is a member of the sealed type "
                             + name + "; convert the sealed type instead");
                 }
-                describe(resolveSubtype(type, leaf, location), location);
+                JavaType subtype = resolveSubtype(type, leaf, location);
+                describe(subtype, location);
+                references.put(WireNames.nameOf(leaf), referTo(subtype));
             }
             typeLines.add(
-                    entityTypeName + " family " + name + " = " + String.join(" | ", new TreeSet<>(names.keySet())));
+                    entityTypeName + " family " + referTo(type) + " = " + String.join(" | ", references.values()));
         }
-        return name;
+        return referTo(type);
     }
 
     private static JavaType resolveSubtype(JavaType sealedType, Class<?> subtype, String location) {

@@ -26,8 +26,10 @@ import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.protocol.RequestTypes.RequestType;
 import dev.muster.sharding.foundation.protocol.UpcastRegistry.Downcast;
 import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.sharding.foundation.schema.Namesakes;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.spi.StoresState;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +57,10 @@ public final class TypeProtocol {
     private final VersionedCodec events;
     private final VersionedCodec states;
     private final TreeSet<String> protocolLines = new TreeSet<>();
+
+    /** The lines of the requests, the events and the state, with the provisional numbers of {@link Namesakes}. */
+    private final List<String> numberedLines = new ArrayList<>();
+
     private final Map<Class<?>, Downcast> downcasts;
     private final EntitySchema schema;
     private final Set<String> explicitNames;
@@ -90,7 +96,8 @@ public final class TypeProtocol {
         this.states = new VersionedCodec(name, "state");
         this.requests = new RequestTypes(
                 entityClass, handledRequests, upcasts.requestUpcasts().keySet());
-        SchemaDescriber describer = new SchemaDescriber(name);
+        Namesakes namesakes = new Namesakes();
+        SchemaDescriber describer = new SchemaDescriber(name, namesakes);
         this.isDurable = isDurable(entityClass);
         this.isEventSourced = EventSourcedEntity.class.isAssignableFrom(entityClass);
         describer.collectProblems(() -> {
@@ -106,15 +113,20 @@ public final class TypeProtocol {
         });
         events.requireAllVersionsReadable();
         states.requireAllVersionsReadable();
-        TreeSet<String> comparable = new TreeSet<>(protocolLines);
-        comparable.addAll(describer.comparableLines());
+        TreeSet<String> numbered = new TreeSet<>(numberedLines);
+        numbered.addAll(describer.comparableLines());
+        numberedLines.forEach(line -> protocolLines.add(Namesakes.withoutNumbers(line)));
         VersionedCodec stored = isEventSourced ? events : states;
         this.schema = EntitySchema.of(
-                name,
-                comparable,
-                stored.describeContents(true),
-                stored.describeContents(false),
-                describer.declaredChanges());
+                        name,
+                        numbered.stream()
+                                .map(Namesakes::withoutNumbers)
+                                .distinct()
+                                .toList(),
+                        stored.describeContents(true),
+                        stored.describeContents(false),
+                        describer.declaredChanges())
+                .withNumbers(namesakes.toMarks(numbered));
         this.snapshotSchema = isEventSourced
                 ? new SnapshotSchema(
                         schema, states, resolveStateType(EventSourcedEntity.class, entityClass), upcasts.applyVersion())
@@ -616,7 +628,7 @@ public final class TypeProtocol {
         DeclaredConversions unused = Mappers.declarationsFor(entityClass);
         handledRequests.forEach(request -> addRequest(request, describer));
         upcasts.requestUpcasts()
-                .forEach((legacy, upcast) -> protocolLines.add(requests.addLegacy(legacy, upcast, describer)));
+                .forEach((legacy, upcast) -> numberedLines.add(requests.addLegacy(legacy, upcast, describer)));
         upcasts.requestDowncasts().forEach(requests::addDowncast);
         if (process != null) {
             addState(process.stateType(), describer);
@@ -629,7 +641,7 @@ public final class TypeProtocol {
     }
 
     private void addRequest(Class<?> request, SchemaDescriber describer) {
-        protocolLines.add(requests.add(request, describer));
+        numberedLines.add(requests.add(request, describer));
         if (SchemaDescriber.isDeeplyImmutable(
                 requests.getByClass(request).request().type())) {
             immutableRequests.add(request);
@@ -662,7 +674,7 @@ public final class TypeProtocol {
     private void addState(JavaType type, SchemaDescriber describer) {
         states.addCurrent(name, type);
         hasMutableState = !SchemaDescriber.isDeeplyImmutable(type);
-        protocolLines.add(withVersion(name + " state", type) + " " + describer.describe(type, "the state of " + name));
+        numberedLines.add(withVersion(name + " state", type) + " " + describer.describe(type, "the state of " + name));
     }
 
     private static JavaType resolveStateType(Class<?> baseClass, Class<?> entityClass) {
@@ -674,7 +686,7 @@ public final class TypeProtocol {
         String description = Component.isRecordLike(stored.getRawClass())
                 ? describer.describeComponents(stored, location)
                 : " " + describer.describe(stored, location);
-        protocolLines.add(withVersion(name + " earlier " + subject, type) + description);
+        numberedLines.add(withVersion(name + " earlier " + subject, type) + description);
     }
 
     private static String withVersion(String baseName, JavaType type) {
@@ -692,7 +704,7 @@ public final class TypeProtocol {
             }
             JavaType type = WireCodec.typeFactory().constructType(event);
             events.addCurrent(WireNames.nameOf(event), type);
-            protocolLines.add(withVersion(name + " event " + WireNames.nameOf(event), type)
+            numberedLines.add(withVersion(name + " event " + WireNames.nameOf(event), type)
                     + describer.describeComponents(EventEnvelope.storedTypeOf(type), WireNames.displayName(event)));
             if (!SchemaDescriber.isDeeplyImmutable(type)) {
                 mutableEvents.add(event);
@@ -700,7 +712,7 @@ public final class TypeProtocol {
         }
         addState(resolveStateType(EventSourcedEntity.class, entityClass), describer);
         if (applyVersion > 1) { // version 1 has no line, so that existing protocol hashes do not change
-            protocolLines.add(name + " apply " + applyVersion);
+            numberedLines.add(name + " apply " + applyVersion);
         }
     }
 }

@@ -54,9 +54,11 @@ final class ElementIdentity {
                             entry.getKey(), identityOf(reader, type.arguments().get(1), entry.getValue())));
             return parts;
         }
-        String name = reader.isSealed(type.name())
-                ? value.path(ValueShape.Union.TYPE_PROPERTY).asText(type.name())
-                : type.name();
+        String name = reader.isSealed(type.key())
+                ? reader.subtypeOf(
+                                type, value.path(ValueShape.Union.TYPE_PROPERTY).asText(type.name()))
+                        .key()
+                : type.key();
         List<Map<String, SchemaType>> variants = reader.recordVariants(name);
         if (variants.isEmpty()) {
             return value;

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -57,7 +58,15 @@ public final class EntitySchema {
     private final SortedMap<String, SortedSet<String>> enums = new TreeMap<>();
     private final SortedMap<String, SortedSet<String>> sealedTypes = new TreeMap<>();
 
+    /** The keys of the subtypes, by the key of their sealed type and their name. */
+    private final Map<List<String>, String> subtypeKeys = new HashMap<>();
+
     private String applyVersion = "1";
+
+    /** The same schema without ambiguous names, and the marks that it was made from; see {@link Namesakes}. */
+    private @Nullable EntitySchema numbered;
+
+    private List<String> numberMarks = List.of();
 
     record RequestSchema(Map<String, SchemaType> components, SchemaType reply) {}
 
@@ -100,9 +109,42 @@ public final class EntitySchema {
         List<String> current = stored.stream()
                 .filter(line -> !marks.contains(LEGACY_ONLY + line))
                 .toList();
-        return current.equals(lines)
+        EntitySchema schema = current.equals(lines)
                 ? new EntitySchema(typeName).withLines(lines)
                 : of(typeName, lines, stored, current, List.of());
+        return schema.withNumbers(marks);
+    }
+
+    /** Completes a new schema with those of the given lines that number its {@link Namesakes}. */
+    public EntitySchema withNumbers(Collection<String> marks) {
+        List<String> own = marks.stream()
+                .filter(mark -> mark.startsWith(Namesakes.MARK + typeName + " "))
+                .toList();
+        List<String> copies = own.stream()
+                .map(mark -> mark.substring(Namesakes.MARK.length()))
+                .toList();
+        List<String> originals = copies.stream().map(Namesakes::withoutNumbers).toList();
+        if (!ambiguousNames.isEmpty() && !own.isEmpty() && lines.containsAll(originals)) {
+            numberMarks = own;
+            numbered = new EntitySchema(typeName, declaredChanges, null)
+                    .withLines(Stream.concat(lines.stream().filter(line -> !originals.contains(line)), copies.stream())
+                            .toList());
+        }
+        return this;
+    }
+
+    /** Returns whether the type at each place is known. That is false only for the namesakes of 439c92586. */
+    public boolean isExact() {
+        return asExactAsKnown().ambiguousNames.isEmpty();
+    }
+
+    /** Returns the schema whose types are found by {@link SchemaType#key}. */
+    EntitySchema asExactAsKnown() {
+        return numbered == null ? this : numbered;
+    }
+
+    public List<String> numberMarks() {
+        return numberMarks;
     }
 
     /** Returns this schema without the other types that have the name of one in the given lines. */
@@ -120,7 +162,9 @@ public final class EntitySchema {
 
     /** Parses protocol lines into one schema for each entity type, keyed by its name. */
     public static SortedMap<String, EntitySchema> parse(Collection<String> lines) {
-        return parse(lines, EntitySchema::new);
+        SortedMap<String, EntitySchema> types = parse(lines, EntitySchema::new);
+        types.replaceAll((name, schema) -> schema.withNumbers(lines));
+        return types;
     }
 
     private static SortedMap<String, EntitySchema> parse(
@@ -180,10 +224,18 @@ public final class EntitySchema {
             case "enum" ->
                 putOrMarkAmbiguous(enums, choiceVariants, name, splitNames(body.substring(1, body.length() - 1), ","));
             case "apply" -> applyVersion = name;
-            case "family" ->
-                putOrMarkAmbiguous(sealedTypes, choiceVariants, name, splitNames(body.replaceFirst("^ = ", ""), "\\|"));
+            case "family" -> addSealedType(name, body.replaceFirst("^ = ", ""));
             default -> throw new AssertionError("Unhandled kind of protocol line: " + kind);
         }
+    }
+
+    private void addSealedType(String name, String subtypes) {
+        putOrMarkAmbiguous(sealedTypes, choiceVariants, name, splitNames(Namesakes.withoutNumbers(subtypes), "\\|"));
+        splitNames(subtypes, "\\|").forEach(key -> subtypeKeys.put(List.of(name, Namesakes.withoutNumbers(key)), key));
+    }
+
+    SchemaType subtypeOf(SchemaType sealedType, String name) {
+        return new SchemaType(subtypeKeys.getOrDefault(List.of(sealedType.key(), name), name), List.of());
     }
 
     private void addRecord(String name, String body) {
@@ -261,9 +313,9 @@ public final class EntitySchema {
      */
     boolean isScalar(SchemaType type) {
         return ScalarTypes.isScalar(type.name())
-                && !records.containsKey(type.name())
-                && !enums.containsKey(type.name())
-                && !sealedTypes.containsKey(type.name());
+                && !records.containsKey(type.key())
+                && !enums.containsKey(type.key())
+                && !sealedTypes.containsKey(type.key());
     }
 
     /** Returns the lines that describe the stored events or state, and all types that they contain. */
@@ -436,6 +488,9 @@ public final class EntitySchema {
      * lines do not show which of the others applies to a value, so all of them lack the constants that one has gained.
      */
     EntitySchema asReaderOf(EntitySchema writer, boolean isCurrentVersion) {
+        if (numbered != null) {
+            return numbered;
+        }
         List<String> stored = new ArrayList<>(lines);
         stored.removeAll(unstoredLines());
         stored.removeAll(isCurrentVersion ? storedTypes().unstoredLines() : List.of());
@@ -485,11 +540,16 @@ public final class EntitySchema {
         return gained;
     }
 
-    /** Returns a marked copy of the line of each namesake that is not stored, or only in legacy versions. */
+    /**
+     * Returns the {@link #numberMarks}, and for 439c92586 a marked copy of the line of each namesake that is not stored, or
+     * only in legacy versions.
+     */
     public List<String> namesakeMarks() {
-        return Stream.concat(
+        return Stream.of(
                         unstoredLines().stream().map(UNSTORED::concat),
-                        storedTypes().unstoredLines().stream().map(LEGACY_ONLY::concat))
+                        storedTypes().unstoredLines().stream().map(LEGACY_ONLY::concat),
+                        numberMarks.stream())
+                .flatMap(marks -> marks)
                 .toList();
     }
 

@@ -64,7 +64,7 @@ public final class ReadabilityChecker {
             Consumer<StoredRecord> recordListener,
             Set<String> presentNames) {
         this.presentNames = presentNames;
-        this.reader = reader;
+        this.reader = reader.asExactAsKnown();
         this.mode = mode;
         this.risks = risks;
         this.isValidText = isValidText;
@@ -251,9 +251,9 @@ public final class ReadabilityChecker {
     /** A value of an ambiguous type is readable if it matches any description of that name. */
     private Optional<String> checkNamedType(SchemaType type, JsonNode value) {
         List<Optional<String>> results = new ArrayList<>();
-        reader.choiceVariants(type.name()).forEach(names -> results.add(checkChoice(type, names, value)));
+        reader.choiceVariants(type.key()).forEach(names -> results.add(checkChoice(type, names, value)));
         // Prefer the records with the most stored components, because any record can ignore them all.
-        List<Map<String, SchemaType>> records = reader.recordVariants(type.name());
+        List<Map<String, SchemaType>> records = reader.recordVariants(type.key());
         long best = records.stream()
                 .mapToLong(record -> countStored(record, value))
                 .max()
@@ -270,14 +270,14 @@ public final class ReadabilityChecker {
 
     /** An enum that is a member of a sealed type is encoded as an array of its name and its constant. */
     private Optional<String> checkChoice(SchemaType type, SortedSet<String> names, JsonNode value) {
-        if (!value.isContainerNode() || !reader.isSealed(type.name())) {
+        if (!value.isContainerNode() || !reader.isSealed(type.key())) {
             return checkNameIsKnown(names, value.asText(), type);
         }
         String subtype = (value.isArray() ? value.path(0) : value.path(TYPE_PROPERTY)).asText();
         return checkNameIsKnown(names, subtype, type)
                 .or(() -> subtype.equals(type.name())
                         ? Optional.empty()
-                        : checkNamedType(new SchemaType(subtype, List.of()), value.isArray() ? value.path(1) : value));
+                        : checkNamedType(reader.subtypeOf(type, subtype), value.isArray() ? value.path(1) : value));
     }
 
     private Optional<String> checkMapKeys(SchemaType type, JsonNode map) {

@@ -74,9 +74,9 @@ public final class SchemaComparison {
      *     name, in which case it is not reported as a probable rename
      */
     public SchemaComparison(EntitySchema writer, EntitySchema reader, Predicate<String> isExplicitName) {
-        this.writer = writer;
-        this.reader = reader;
-
+        boolean isExact = writer.isExact() && reader.isExact();
+        this.writer = isExact ? writer.asExactAsKnown() : writer;
+        this.reader = isExact ? reader.asExactAsKnown() : reader;
         this.isExplicitName = isExplicitName;
     }
 
@@ -568,7 +568,8 @@ public final class SchemaComparison {
                         location, written.arguments().get(0), read.arguments().get(0));
             }
             compareTypes(location, written.arguments().get(1), read.arguments().get(1));
-        } else if (visitedTypePairs.add(maxKind + location.remedy() + written + " " + read + isInSet)) {
+        } else if (visitedTypePairs.add(
+                maxKind + location.remedy() + written + written.key() + " " + read + read.key() + isInSet)) {
             if (storedName != null && (writer.isAmbiguous(written.name()) || reader.isAmbiguous(read.name()))) {
                 compareAmbiguousTypes(location, written, read);
             } else {
@@ -598,7 +599,7 @@ public final class SchemaComparison {
     }
 
     /**
-     * The protocol lines do not show which description of an ambiguous name applies where. Each one that the reader
+     * The lines of 439c92586 do not show which description of an ambiguous name applies where. Each one that the reader
      * stores is compared with itself if the writer has it, and otherwise with its closest likely predecessor. Any other
      * pair of a changed description is an unlikely risk, which the decoder settles with the stored values.
      */
@@ -672,15 +673,15 @@ public final class SchemaComparison {
     }
 
     private void compareNamedTypes(Location location, SchemaType written, SchemaType read) {
-        Map<String, SchemaType> from = writer.recordComponents(written.name());
-        Map<String, SchemaType> to = reader.recordComponents(read.name());
+        Map<String, SchemaType> from = writer.recordComponents(written.key());
+        Map<String, SchemaType> to = reader.recordComponents(read.key());
         SortedSet<String> fromNames = constantsOrSubtypes(writer, written);
         SortedSet<String> toNames = constantsOrSubtypes(reader, read);
         if (from != null && to != null) {
             compareComponents(location.record(written), read.name(), from, to);
         } else if (fromNames != null && toNames != null) {
             compareChoices(location, written, read, fromNames, toNames);
-        } else if (writer.enumConstants(written.name()) == null || !read.name().equals("String")) {
+        } else if (writer.enumConstants(written.key()) == null || !read.name().equals("String")) {
             boolean isKnown =
                     from != null || fromNames != null || writer.isScalar(written) || hasTypeArguments(written);
             boolean isReadable = to != null || toNames != null || reader.isScalar(read) || hasTypeArguments(read);
@@ -705,12 +706,12 @@ public final class SchemaComparison {
                             + " may have, cannot be read",
                     "keep it, or " + location.remedy());
         }
-        if (!writer.isSealed(written.name()) || !reader.isSealed(read.name())) {
+        if (!writer.isSealed(written.key()) || !reader.isSealed(read.key())) {
             return;
         }
         for (String subtype : fromNames) {
             if (toNames.contains(subtype)) {
-                compareTypes(location, new SchemaType(subtype, List.of()), new SchemaType(subtype, List.of()));
+                compareTypes(location, writer.subtypeOf(written, subtype), reader.subtypeOf(read, subtype));
             }
         }
     }
@@ -720,8 +721,8 @@ public final class SchemaComparison {
     }
 
     private static @Nullable SortedSet<String> constantsOrSubtypes(EntitySchema schema, SchemaType type) {
-        SortedSet<String> constants = schema.enumConstants(type.name());
-        return constants == null ? schema.sealedSubtypes(type.name()) : constants;
+        SortedSet<String> constants = schema.enumConstants(type.key());
+        return constants == null ? schema.sealedSubtypes(type.key()) : constants;
     }
 
     private void reportTypeChange(Location location, Severity severity, SchemaType written, SchemaType read) {

@@ -9,8 +9,9 @@ import java.util.Set;
  *
  * @param name the name without type arguments; {@value #ARRAY} for an array, whose only argument is its element type
  * @param nullability the nullability that a Kotlin property declares; ignored by {@code equals} and {@code toString}
+ * @param key the name with its {@linkplain Namesakes number}, if it has one; ignored likewise
  */
-record SchemaType(String name, List<SchemaType> arguments, Nullability nullability) {
+record SchemaType(String name, List<SchemaType> arguments, Nullability nullability, String key) {
     private static final String ARRAY = "[]";
     private static final Set<String> SEQUENCE_NAMES = Set.of("List", "Set", "SortedSet", "Collection", ARRAY);
     private static final Set<String> MAP_NAMES = Set.of("Map", "SortedMap");
@@ -27,8 +28,8 @@ record SchemaType(String name, List<SchemaType> arguments, Nullability nullabili
         REQUIRED
     }
 
-    SchemaType(String name, List<SchemaType> arguments) {
-        this(name, arguments, Nullability.UNSPECIFIED);
+    SchemaType(String key, List<SchemaType> arguments) {
+        this(Namesakes.withoutNumbers(key), arguments, Nullability.UNSPECIFIED, key);
     }
 
     static SchemaType parse(String text) {
@@ -36,7 +37,10 @@ record SchemaType(String name, List<SchemaType> arguments, Nullability nullabili
         if (trimmed.endsWith("?") || trimmed.endsWith("!")) {
             SchemaType type = parse(trimmed.substring(0, trimmed.length() - 1));
             return new SchemaType(
-                    type.name(), type.arguments(), trimmed.endsWith("?") ? Nullability.NULLABLE : Nullability.REQUIRED);
+                    type.name(),
+                    type.arguments(),
+                    trimmed.endsWith("?") ? Nullability.NULLABLE : Nullability.REQUIRED,
+                    type.key());
         }
         if (trimmed.endsWith(ARRAY)) {
             return new SchemaType(ARRAY, List.of(parse(trimmed.substring(0, trimmed.length() - ARRAY.length()))));

@@ -25,6 +25,7 @@ public final class WriteRisks {
         this.risks = Stream.of(this.reader, legacyReader)
                 .flatMap(types -> SchemaComparison.findRisks(writer, types).stream()
                         .filter(risk -> readerOf(risk.storedName()).equals(types)))
+                .distinct()
                 .toList();
     }
 

@@ -118,7 +118,7 @@ final class ConsistentHashAllocationTest {
                 .as("half of them")
                 .isEmpty();
         assertThat(ShardMoveStats.of(here.system()).countsByCause())
-                .isEqualTo(Map.of("quota", 4L, "usage", 0L, "load", 0L, "store", 0L));
+                .isEqualTo(Map.of("quota", 4L, "release", 0L, "usage", 0L, "load", 0L, "store", 0L));
     }
 
     @Test
