@@ -29,7 +29,10 @@ class AsksOfRepeatedHandlersTest {
             .schema();
 
     private final ClusterKit app = ClusterKit.of(
-            ClusterKit.application().entity(Shop.class, () -> new Shop(this)).entity(Till.class, () -> new Till(this)),
+            ClusterKit.application()
+                    .entity(Shop.class, () -> new Shop(this))
+                    .entity(Till.class, () -> new Till(this))
+                    .entity(Price.class, Price::new),
             1);
     private final EntityRef<Shop> shop = app.entity(Shop.class, "s");
     private final EntityRef<Till> injectedTill = app.entity(Till.class, "t");
@@ -66,6 +69,18 @@ class AsksOfRepeatedHandlersTest {
         @Override
         protected void onActivate() {
             timers().every("stay", Duration.ofMinutes(1), new Get());
+        }
+    }
+
+    static final class Price extends DurableEntity<Price, Integer> {
+        record Raise() implements Request<Price, Void> {}
+
+        record Get() implements Request<Price, Integer> {}
+
+        Price() {
+            super(5);
+            on(Raise.class, raise -> save(state() + 1).thenDone());
+            on(Get.class, get -> reply(state()));
         }
     }
 
@@ -107,6 +122,10 @@ class AsksOfRepeatedHandlersTest {
 
         record Look() implements Request<Shop, Void> {}
 
+        record SellAtPrice(boolean shouldRing) implements Request<Shop, Void> {}
+
+        record RingAndOpen() implements Request<Shop, Integer> {}
+
         record SendClose() implements Request<Shop, Void> {}
 
         private final AsksOfRepeatedHandlersTest test;
@@ -131,6 +150,17 @@ class AsksOfRepeatedHandlersTest {
                 return done();
             });
             on(Look.class, look -> done());
+            on(SellAtPrice.class, sell -> {
+                int price = entity(Price.class, "p").await(new Price.Get());
+                if (sell.shouldRing()) {
+                    entity(Till.class, "t").await(new Till.Ring(price));
+                }
+                return persist(new Sold(price)).thenDone();
+            });
+            on(RingAndOpen.class, open -> {
+                int receipt = ring();
+                return persist(new Opened()).thenReply(sum -> receipt);
+            });
             on(Start.class, start -> start(start.input()));
             on(
                     SendClose.class,
@@ -223,6 +253,43 @@ class AsksOfRepeatedHandlersTest {
         app.advance(LONG);
 
         assertThat(app.state(Shop.class, "s")).isEqualTo(1 + 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_read_is_sent_again_unless_the_handler_has_acted_on_it(boolean shouldRing) {
+        setRollout(true);
+        shop.tell(new Shop.SellAtPrice(shouldRing));
+        app.advance(Duration.ofSeconds(1));
+
+        app.entity(Price.class, "p").await(new Price.Raise());
+        setRollout(false);
+        app.advance(LONG);
+
+        assertThat(app.state(Shop.class, "s")).isEqualTo(shouldRing ? 5 : 6);
+        assertThat(rings).isEqualTo(shouldRing ? 1 : 0);
+    }
+
+    @Test
+    void a_tell_that_has_only_read_moves_with_its_shard() {
+        setRollout(true);
+        shop.tell(new Shop.SellAtPrice(false));
+        app.advance(Duration.ofSeconds(1));
+
+        move();
+        setRollout(false);
+        app.advance(LONG);
+
+        assertThat(app.state(Shop.class, "s")).isEqualTo(5);
+    }
+
+    @Test
+    void a_handler_that_has_changed_another_entity_writes_although_a_tell_waits() {
+        setRollout(true);
+        shop.tell(new Shop.SellAtPrice(false));
+        app.advance(Duration.ofSeconds(1));
+
+        assertThat(shop.await(new Shop.RingAndOpen())).isOne();
     }
 
     @Test

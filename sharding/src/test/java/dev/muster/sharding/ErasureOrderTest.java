@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An erasure that has to wait never removes the write of a later request. */
 class ErasureOrderTest {
@@ -108,6 +109,27 @@ class ErasureOrderTest {
         unblock();
 
         assertThat(cluster.notes("account")).containsExactly("opened", "deposit");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_reminder_or_a_timer_erases_after_the_messages_that_it_has_waited_for(boolean isTimer) {
+        blockErasure();
+        cluster.run(
+                "account",
+                self -> isTimer
+                        ? self.requestAsOwnWork(Programmable.OwnWork.TIMER, new Erase())
+                        : self.persist()
+                                .remind("end", Duration.ZERO, new Erase())
+                                .thenDone());
+        cluster.kit().advance(Duration.ofSeconds(2));
+
+        cluster.run(
+                "page", self -> self.send("account", List.of(new Note("click"))).thenDone());
+        cluster.awaitNotes("account", "opened", "click");
+        unblock();
+
+        assertThat(cluster.notes("account")).isEmpty();
     }
 
     @Test

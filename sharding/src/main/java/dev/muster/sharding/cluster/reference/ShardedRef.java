@@ -444,6 +444,11 @@ public final class ShardedRef<E extends Entity<E>>
                                     && typed.outcome() == RequestOutcome.NOT_APPLIED)
                             .getNow(false);
         }
+
+        @Override
+        public boolean wasRead() {
+            return pending.isRead();
+        }
     }
 
     /** Keeps a later run of the handler from sending this ask again. */

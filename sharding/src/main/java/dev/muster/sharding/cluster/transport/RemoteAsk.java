@@ -21,6 +21,7 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
     private final TypeProtocol protocol;
     private final ProtocolRegistry protocols;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
+    private volatile boolean isRead;
 
     /**
      * The time that was left when the request was sent, or a negative value if the sender did not include it.
@@ -122,10 +123,15 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
     @Override
     public void reply(Class<?> request, @Nullable Object value) {
         if (isAnswered.compareAndSet(false, true)) {
-            replyStream.sendReply(
-                    correlationId,
-                    EncodedReply.encode(protocols, protocol, request, value, replyStream.receiver()::messageLimit));
+            EncodedReply answer =
+                    EncodedReply.encode(protocols, protocol, request, value, replyStream.receiver()::messageLimit);
+            replyStream.sendReply(correlationId, isRead ? answer.markedAsRead() : answer);
         }
+    }
+
+    @Override
+    public void markAsRead() {
+        isRead = true;
     }
 
     @Override

@@ -1,18 +1,10 @@
 package dev.muster.sharding.cluster.transport;
 
-import dev.muster.membership.NodeId;
-import dev.muster.sharding.foundation.request.ReplyTo;
+import dev.muster.sharding.foundation.request.RemoteOrigin;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 
-/** The reply target of a request that has come from another node. Thread safe. */
-public interface RemoteSender extends ReplyTo {
-    NodeId from();
-
-    @Override
-    default NodeId remoteNode() {
-        return from();
-    }
-
+/** The reply target of a request that has arrived on a stream. Thread safe. */
+public interface RemoteSender extends RemoteOrigin {
     /** Returns the number of the stream on which the request arrived. */
     int stream();
 

@@ -25,13 +25,27 @@ public final class SentAsks {
 
     /** The reply or failure of an ask, which may still be pending. */
     public interface Result {
+        /** Returns whether it has failed without being applied. */
         boolean hadNoEffect();
+
+        boolean wasRead();
     }
 
     private record Sent(Ask ask, Result outcome) {}
 
+    /** Returns whether any of the asks may have taken effect. */
+    public boolean mayHaveEffect() {
+        return all.stream()
+                .anyMatch(
+                        sent -> !sent.outcome().hadNoEffect() && !sent.outcome().wasRead());
+    }
+
+    /** A read is sent again for a current value, unless a later ask may have acted on the earlier one. */
     void beginNextRun() {
         all.removeIf(sent -> sent.outcome().hadNoEffect());
+        while (!all.isEmpty() && all.get(all.size() - 1).outcome().wasRead()) {
+            all.remove(all.size() - 1);
+        }
         unmatched.clear();
         unmatched.addAll(all);
     }

@@ -35,6 +35,9 @@ public final class WaitingRequests {
 
     private static final int MAX_REQUESTS = 1000;
 
+    /** The bit of an id that {@link #asScheduled} sets. */
+    private static final long SCHEDULED = 1;
+
     private final NavigableMap<Long, WaitingRequest> byNumber = new TreeMap<>();
     private final Map<Long, WaitingRequest> unstored = new TreeMap<>();
 
@@ -54,7 +57,12 @@ public final class WaitingRequests {
     WaitingRequests() {}
 
     public static long idOf(String name, byte[] contents) {
-        return hash(new CRC32(), name, contents) << Integer.SIZE | hash(new CRC32C(), name, contents);
+        return (hash(new CRC32(), name, contents) << Integer.SIZE | hash(new CRC32C(), name, contents)) & ~SCHEDULED;
+    }
+
+    /** Marks the id of a reminder or a timer, which may fire late, and which nobody could request again. */
+    public static long asScheduled(long id) {
+        return id | SCHEDULED;
     }
 
     public static long idOf(String name) {
@@ -64,7 +72,7 @@ public final class WaitingRequests {
     public static long idOf(Reminder reminder) {
         return DeferredOutboxReply.isStoredIn(reminder)
                 ? idOf(reminder.name())
-                : idOf("reminder " + reminder.dueMillis() + " " + reminder.name());
+                : asScheduled(idOf("reminder " + reminder.dueMillis() + " " + reminder.name()));
     }
 
     private static long hash(Checksum checksum, String name, byte[] contents) {
@@ -162,6 +170,13 @@ public final class WaitingRequests {
     /** Returns the entries that the write of a request must store. Its own entry is null if it has not waited. */
     public List<WaitingRequest> overtakenByRequest(@Nullable WaitingRequest own) {
         return overtakeBefore(positionOf(own));
+    }
+
+    /** Like {@link #overtakenByRequest}. A reminder or a timer waits for a message, and counts as firing after it. */
+    public List<WaitingRequest> overtakenByMessage(@Nullable WaitingRequest own) {
+        return overtakenByRequest(own).stream()
+                .filter(entry -> (entry.id() & SCHEDULED) == 0)
+                .toList();
     }
 
     /** Returns the entries that the write of a reminder, a timer, a pipe or a reply handler must store. */

@@ -127,7 +127,11 @@ final class ErasureOrder {
         WaitingRequest own = findOwn(turn, waiting);
         List<DeliveryEntry> changes = new ArrayList<>();
         if (turn.addsErasableData()) {
-            changes.addAll(turn.servesSender() ? waiting.overtakenByRequest(own) : waiting.overtakenByOwnWork());
+            if (!turn.servesSender()) {
+                changes.addAll(waiting.overtakenByOwnWork());
+            } else {
+                changes.addAll(turn.isFromCaller() ? waiting.overtakenByRequest(own) : waiting.overtakenByMessage(own));
+            }
         } else if (turn.servesSender() && !turn.keepsWaiting() && defersReply(tracker)) {
             waiting.onReplyDeferred(own);
         }

@@ -18,6 +18,7 @@ import dev.muster.sharding.foundation.observation.ObservedActivity;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.InboxNotice.Challenge;
@@ -44,6 +45,9 @@ public final class RequestTurn extends Turn {
     private boolean isRefused;
 
     private boolean hasSentRequest;
+
+    /** Whether the handler's effect was anything but a reply. */
+    private boolean hasWritten;
 
     RequestTurn(EntityInstance instance, RequestDelivery delivery, Class<?> requestType) {
         super(instance, delivery);
@@ -362,6 +366,7 @@ public final class RequestTurn extends Turn {
         List<BehaviorOutput> result = callHandler(request);
         onHandlerReturned();
         hasSentRequest = instance().behavior().sideEffects().hasSentRequest();
+        hasWritten = !(result.get(result.size() - 1) instanceof BehaviorOutput.Reply);
         return result;
     }
 
@@ -395,6 +400,9 @@ public final class RequestTurn extends Turn {
             if (delivery.key() != null && (isErasure || hasAttemptTimedOut())) {
                 share(mailbox.entities().typeContext().encodeReply(requestType, reply.value()));
             }
+            if (replyTo instanceof ExpiringAsk ask && isReadByEntity()) {
+                ask.markAsRead();
+            }
             if (!replyTo.isOneWay()) {
                 replyTo.reply(requestType, reply.value());
             }
@@ -416,6 +424,16 @@ public final class RequestTurn extends Turn {
             }
             replyTo.fail(status, text);
         }
+    }
+
+    /** The fields of an entity that stores nothing may have changed, unless the request is a declared query. */
+    private boolean isReadByEntity() {
+        return (delivery.senderStay() != RequestDelivery.NO_STAY || delivery.sender() != null)
+                && delivery.key() == null
+                && !hasWritten
+                && !hasStartedWork()
+                && outputs().size() == 1
+                && (isStateStored() || isDeclaredQuery());
     }
 
     /** A stored message is not affected, because its reply stays in the inbox until its sender has received it. */

@@ -89,8 +89,8 @@ public class Turn {
     }
 
     /** Returns the {@link #waitId} of an input that cannot outlive its instance, and is not the same as an equal one. */
-    protected static OptionalLong waitIdOfIdentity(Object input) {
-        return OptionalLong.of(WaitingRequests.idOf("local " + System.identityHashCode(input)));
+    protected static long waitIdOfIdentity(Object input) {
+        return WaitingRequests.idOf("local " + System.identityHashCode(input));
     }
 
     /** Returns the {@link #waitId} that a request would have as a tell. */
@@ -223,13 +223,19 @@ public class Turn {
         return MAX_RERUN_DELAY;
     }
 
+    /** Returns whether the handler has sent an ask that may have taken effect. */
     final boolean hasSentAsk() {
-        return sentAsks != null;
+        return sentAsks != null && sentAsks.mayHaveEffect();
+    }
+
+    /** Returns whether the handler's outside work consists of more than asks that have only read. */
+    final boolean mayHaveOutsideEffect() {
+        return hasActedOutside && (sentAsks == null || hasSentAsk());
     }
 
     /** Is called when the outputs are given up and the handler may run again; see {@link SentAsks}. */
     final void keepSentAsks() {
-        Object id = sentAsks == null ? null : rerunId();
+        Object id = hasSentAsk() ? rerunId() : null;
         if (sentAsks != null && id != null) {
             instance.mailbox()
                     .shard()

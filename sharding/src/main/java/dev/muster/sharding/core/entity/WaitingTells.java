@@ -2,6 +2,7 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.core.lifecycle.Input;
+import dev.muster.sharding.foundation.request.RemoteOrigin;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestObstacle;
 import dev.muster.sharding.foundation.request.RolloutWait;
@@ -222,8 +223,7 @@ final class WaitingTells {
 
     /** Fails the held asks whose sender may also have sent this later request, which is taking effect. */
     void onOvertakenBy(RequestDelivery later) {
-        failAsks(ask -> Objects.equals(
-                        ask.replyTo().remoteNode(), later.replyTo().remoteNode())
+        failAsks(ask -> Objects.equals(RemoteOrigin.of(ask.replyTo()), RemoteOrigin.of(later.replyTo()))
                 || (ask.senderStay() != RequestDelivery.NO_STAY && later.senderStay() != RequestDelivery.NO_STAY));
     }
 

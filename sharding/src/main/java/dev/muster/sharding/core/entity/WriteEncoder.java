@@ -35,7 +35,8 @@ final class WriteEncoder {
         boolean writes = turn.effect() instanceof BehaviorOutput.Persist
                 || turn.effect() instanceof BehaviorOutput.Save
                 || turn.effect() instanceof BehaviorOutput.Erase;
-        if (writes && mailbox.holdsTellsForRollout() && !mailbox.holdsErasingTell()) {
+        // Refusing the write of a handler that has changed another entity would leave its work half done.
+        if (writes && mailbox.holdsTellsForRollout() && !mailbox.holdsErasingTell() && !turn.mayHaveOutsideEffect()) {
             throw new ReleaseMismatchException("an earlier tell is waiting for the end of a rollout");
         }
         EntityStorage.EncodedWrite write = encodeEffect(turn);

@@ -227,7 +227,7 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
 
             @Override
             protected OptionalLong waitId() {
-                return waitIdOfIdentity(Followed.this);
+                return OptionalLong.of(waitIdOfIdentity(Followed.this));
             }
 
             @Override

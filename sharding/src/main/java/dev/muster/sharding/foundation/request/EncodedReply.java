@@ -17,12 +17,23 @@ import org.jspecify.annotations.Nullable;
 public record EncodedReply(ReplyStatus status, String text, Cbor value) implements Envelope {
     static final int MAX_TEXT_LENGTH = 2000;
 
+    private static final String READ_MARK = "r";
+
     public EncodedReply {
         text = Unicode.truncate(text, MAX_TEXT_LENGTH);
     }
 
     public static EncodedReply success(Cbor value) {
         return new EncodedReply(ReplyStatus.SUCCESS, "", value);
+    }
+
+    /** See {@link ExpiringAsk#markAsRead}. A node of 439c92586 neither sets nor reads the mark. */
+    public EncodedReply markedAsRead() {
+        return status == ReplyStatus.SUCCESS ? new EncodedReply(status, READ_MARK, value) : this;
+    }
+
+    boolean hasReadMark() {
+        return status == ReplyStatus.SUCCESS && text.equals(READ_MARK);
     }
 
     public static EncodedReply failure(ReplyStatus status, String text) {

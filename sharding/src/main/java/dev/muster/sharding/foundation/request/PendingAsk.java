@@ -73,6 +73,8 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     /** Whether a handler has run for an attempt and deferred its reply, before the request was returned for a retry. */
     private volatile boolean wasParked;
 
+    private volatile boolean isRead;
+
     /** The id that a reply from another node refers to; 0 if the request has not left this node. */
     private volatile long correlationId;
 
@@ -413,6 +415,16 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     }
 
     @Override
+    public void markAsRead() {
+        isRead = true;
+    }
+
+    /** Returns whether the receiver has reported that it only read. */
+    public boolean isRead() {
+        return isRead;
+    }
+
+    @Override
     public void fail(ReplyStatus status, String text) {
         onAttemptFailed(status, FailureCodec.decode(status, text));
     }
@@ -496,6 +508,9 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         if (answer.status() != ReplyStatus.SUCCESS) {
             onAttemptFailed(answer.status(), FailureCodec.decode(answer));
             return;
+        }
+        if (answer.hasReadMark()) {
+            markAsRead();
         }
         recordReplySize(answer.value().size());
         int bytes = answer.value().size();

@@ -49,9 +49,4 @@ public interface ReplyTo {
     enum Ignore implements OneWayReplyTo {
         INSTANCE
     }
-
-    /** Returns the node that has sent the request, or null if it is this one. */
-    default @Nullable NodeId remoteNode() {
-        return null;
-    }
 }

@@ -235,6 +235,7 @@ final class SimulatedNetwork {
         private final SimulatedGateway target;
         private final long timeoutMillis;
         private boolean isAnswered;
+        private boolean isRead;
 
         NetworkReplyTo(Message message, SimulatedGateway target) {
             this.message = message;
@@ -245,8 +246,14 @@ final class SimulatedNetwork {
         @Override
         public void reply(Class<?> requestClass, @Nullable Object value) {
             ProtocolRegistry protocols = target.node().protocols();
-            replyEncoded(
-                    EncodedReply.encode(protocols, target.protocol(), requestClass, value, protocols::messageLimit));
+            EncodedReply answer =
+                    EncodedReply.encode(protocols, target.protocol(), requestClass, value, protocols::messageLimit);
+            replyEncoded(isRead ? answer.markedAsRead() : answer);
+        }
+
+        @Override
+        public void markAsRead() {
+            isRead = true;
         }
 
         @Override
