@@ -160,8 +160,8 @@ class NewerValuesTest {
 
                 await().atMost(PATIENCE).until(() -> updates.stream().anyMatch(NewerValuesTest::isUnreadable));
                 assertThat(updates).noneMatch(Update.Item.class::isInstance);
-                // A step does not wait, because it could miss its deadline, or be compensated without its result.
-                assertThat(visit.await(Old.Visit.awaitResult()).plan().cents()).isEqualTo(100);
+                // The workflow has moved to the new node, which reads the tip.
+                assertThat(visit.await(Old.Visit.awaitResult()).plan().cents()).isEqualTo(107);
                 old.close();
 
                 await().atMost(PATIENCE)

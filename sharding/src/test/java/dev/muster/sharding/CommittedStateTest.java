@@ -135,7 +135,7 @@ class CommittedStateTest {
     }
 
     @Test
-    void a_rejection_undoes_only_its_own_handler() {
+    void unsaved_changes_are_undone_without_what_on_activate_has_prepared() {
         try (ClusterKit kit = open(1, false)) {
             EntityRef<Saved> saved = kit.entity(Saved.class, "a");
             saved.await(new Saved.Put(2, Ending.REPLY));
@@ -143,7 +143,7 @@ class CommittedStateTest {
                     .isInstanceOf(RequestRejected.class);
 
             assertThat(saved.await(new Saved.Get()).owner).isEqualTo("a");
-            assertThat(saved.await(new Saved.Get()).all).containsExactly(2);
+            assertThat(saved.await(new Saved.Get()).all).isEmpty();
         }
     }
 

@@ -120,11 +120,13 @@ class SchemaChangesTest {
     }
 
     static final class After {
+        @Wire(dropped = "note")
         record Line(
                 long count,
                 @Wire("name") String title,
                 @Wire("fee") long fee) {}
 
+        @Wire(dropped = "note")
         record Order(
                 long count,
                 @Wire("name") String title,
@@ -149,7 +151,7 @@ class SchemaChangesTest {
 
             sealed interface Event {}
 
-            @Wire("Ordered")
+            @Wire(value = "Ordered", dropped = "note")
             record Booked(
                     long count,
                     @Wire("name") String title,

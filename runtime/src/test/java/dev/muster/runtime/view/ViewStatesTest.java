@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** When a view computes the state of an event-sourced entity again. */
 class ViewStatesTest {
+    @Wire(dropped = "tip")
     record Sold(long price) {}
 
     @Wire("Sold")
@@ -119,7 +120,7 @@ class ViewStatesTest {
     }
 
     @Test
-    void a_release_does_not_use_rows_of_one_that_ignores_a_component_of_its_events() {
+    void a_release_does_not_use_rows_of_one_that_drops_a_component_of_its_events() {
         View<Net> tips = View.ofEvents("tills", TipTill.class, Net.class, (id, net) -> Optional.of(net));
         try (ApplicationKit app = ApplicationKit.of(Node.named("shop").entity(TipTill.class, TipTill::new), 1)) {
             app.entity(TipTill.class, "a").await(new TipTill.Sell(100));
