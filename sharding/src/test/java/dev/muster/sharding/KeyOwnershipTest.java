@@ -215,6 +215,19 @@ class KeyOwnershipTest {
     }
 
     @Test
+    void an_entity_does_not_resume_the_request_of_a_caller_that_is_no_entity() {
+        onceAs(ANN).await(buy(500));
+        EntityRef<Agent> agent = app.entity(Agent.class, "a");
+        agent.await(new Agent.Bought("start"));
+
+        app.restart();
+        agent.await(new Agent.Outcomes());
+        app.settle();
+
+        assertThat(agent.await(new Agent.Outcomes())).isEqualTo("start refused ");
+    }
+
+    @Test
     void an_entity_repeats_its_own_work_in_a_callers_context() {
         EntityRef<Agent> agent = app.entity(Agent.class, "a");
         agent.await(new Agent.Bought("start"));

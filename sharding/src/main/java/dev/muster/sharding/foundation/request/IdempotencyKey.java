@@ -80,7 +80,8 @@ public record IdempotencyKey(
         RequestFingerprint withContext = fingerprint == null
                 ? RequestFingerprint.of(protocol, request, context, isOwnWork)
                 : fingerprint.withSeparateContext(RequestFingerprint.hashContext(context));
-        return withFingerprint(withContext.withPrincipal(principal).withSender(sender));
+        RequestFingerprint withCaller = withContext.withPrincipal(principal).withSender(sender);
+        return withFingerprint(withCaller.isFromEntity() ? withCaller : withCaller.withoutSendingEntity());
     }
 
     /** Returns whether both keys have a fingerprint, and the fingerprints show that the requests differ. */

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * with a body, frames and stored records carry the context {@linkplain #separateContext separately}.
  *
  * <p>A request from an entity also has a hash of that entity, which is stored in the place of the principal. It lets the
- * entity resume the request after it has lost the context.
+ * entity resume the request after it has lost the context. A host of 439c92586 stores no sender, so a request that is known
+ * to come from no entity has a mark in that place.
  */
 public final class RequestFingerprint {
     static final int BYTES = 2 * (Integer.BYTES + Long.BYTES);
@@ -37,6 +38,9 @@ public final class RequestFingerprint {
 
     /** The context of what an entity does by itself, such as resuming a request in {@code onActivate}. */
     private static final long OWN_WORK = 2;
+
+    /** The sender of a request from any other code. It is even, unlike the hash of an entity. */
+    private static final long NO_ENTITY = 2;
 
     private static final int NO_BODY_VERSION = 0x8000_0001;
     private static final int BYTES_WITH_CALLER = 1 + BYTES + Long.BYTES;
@@ -141,13 +145,27 @@ public final class RequestFingerprint {
         return new RequestFingerprint(body, value, hash, context, sender);
     }
 
-    /** Returns the result of {@link #hashSender}, or {@link #UNKNOWN}. */
+    /** Returns the result of {@link #hashSender}, the mark of {@link #withoutSendingEntity}, or {@link #UNKNOWN}. */
     public long sender() {
         return sender;
     }
 
     public RequestFingerprint withSender(long hash) {
         return new RequestFingerprint(body, value, principal, context, Math.max(UNKNOWN, hash));
+    }
+
+    /** Marks a request that comes from no entity, if its stored form could otherwise be taken for one of 439c92586. */
+    RequestFingerprint withoutSendingEntity() {
+        return withSender(mayHaveLostSender() && context != EMPTY_CONTEXT ? NO_ENTITY : UNKNOWN);
+    }
+
+    boolean isFromEntity() {
+        return sender != UNKNOWN && sender != NO_ENTITY;
+    }
+
+    /** Returns whether this is what a host of 439c92586 keeps of an entity's request. */
+    private boolean mayHaveLostSender() {
+        return sender == UNKNOWN && !hasPrincipal() && !hasBody();
     }
 
     public boolean hasBody() {
@@ -167,12 +185,14 @@ public final class RequestFingerprint {
      * Returns whether the two requests are known to have different callers. The application's own code has no principal,
      * and can repeat any request with the same context. A web request can repeat one from another interface, where only
      * one of the two has a principal, if their context identifies the caller. An entity that resumes its work has lost
-     * the context, so that work matches the entity's own requests in any context.
+     * the context, so that work matches the entity's own requests in any context, and those whose sender was not stored.
      */
     boolean hasOtherCallerThan(RequestFingerprint first) {
         if (context == UNKNOWN || first.context == UNKNOWN) {
             return hasOtherPrincipalThan(first);
-        } else if (sender != UNKNOWN && sender == first.sender && (context == OWN_WORK || first.context == OWN_WORK)) {
+        } else if (isFromEntity()
+                && (sender == first.sender || first.mayHaveLostSender())
+                && (context == OWN_WORK || first.context == OWN_WORK)) {
             return false;
         } else if (sentContext() != first.sentContext()) {
             return true;

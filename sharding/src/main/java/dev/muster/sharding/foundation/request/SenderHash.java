@@ -26,8 +26,7 @@ public final class SenderHash {
             return call.senderHash();
         }
         RequestFingerprint fingerprint = delivery.key() instanceof IdempotencyKey key ? key.fingerprint() : null;
-        return delivery.senderStay() != RequestDelivery.NO_STAY
-                        || (fingerprint != null && fingerprint.sender() != RequestFingerprint.UNKNOWN)
+        return delivery.senderStay() != RequestDelivery.NO_STAY || (fingerprint != null && fingerprint.isFromEntity())
                 ? UNKNOWN_ENTITY
                 : NO_ENTITY;
     }
