@@ -8,6 +8,7 @@ import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.foundation.request.AskTarget;
 import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.sharding.foundation.request.ReceiverWait;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.subscription.Subscriptions;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,11 @@ public interface EntityGateway extends AskTarget {
         /** Returns whether {@link #requireRoomFromHandler} would succeed. */
         default boolean hasRoomFromHandler(RequestDelivery tell) {
             return true;
+        }
+
+        /** Returns the wait that blocks the receiver of a tell, or null if there is none on this node. */
+        default @Nullable ReceiverWait findWaitOfReceiver(RequestDelivery tell) {
+            return null;
         }
 
         /** Like {@link #send}, for a handler that has returned. Its tell is not refused for lack of room anymore. */

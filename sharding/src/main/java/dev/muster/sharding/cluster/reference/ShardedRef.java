@@ -31,6 +31,7 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutsideTarget;
 import dev.muster.sharding.foundation.request.PendingAsk;
+import dev.muster.sharding.foundation.request.ReceiverWait;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestDelivery.Purpose;
@@ -532,7 +533,9 @@ public final class ShardedRef<E extends Entity<E>>
         try {
             route.requireRoomFromHandler(tell, cachedActivation);
         } catch (Overloaded full) {
-            if (!handler.sideEffects().onTellRefused(full, budget, bytes, () -> route.hasRoomFromHandler(tell))) {
+            ReceiverWait wait =
+                    new ReceiverWait(() -> route.hasRoomFromHandler(tell), () -> route.findWaitOfReceiver(tell));
+            if (!handler.sideEffects().onTellRefused(full, budget, bytes, wait)) {
                 throw full;
             }
         }
@@ -540,7 +543,10 @@ public final class ShardedRef<E extends Entity<E>>
             gateway.counters().overloads.increment();
             Overloaded full = new Overloaded(tell.label()
                     + ": the memory budget has no room for more tells of running handlers; nothing was done");
-            if (!handler.sideEffects().onTellRefused(full, budget, bytes, () -> budget.mayOverdraw(bytes))) {
+            long neededBytes = Math.min(handler.sideEffects().handlerTellBytes(), budget.limitBytes() / 2);
+            ReceiverWait wait =
+                    new ReceiverWait(() -> budget.mayOverdraw(neededBytes), () -> route.findWaitOfReceiver(tell));
+            if (!handler.sideEffects().onTellRefused(full, budget, bytes, wait)) {
                 throw full;
             }
         }

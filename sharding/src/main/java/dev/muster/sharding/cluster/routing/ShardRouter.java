@@ -29,6 +29,7 @@ import dev.muster.sharding.foundation.observation.EntityStep;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.PendingAsk;
+import dev.muster.sharding.foundation.request.ReceiverWait;
 import dev.muster.sharding.foundation.request.ReplyStatus;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestObstacle;
@@ -342,6 +343,13 @@ final class ShardRouter implements EntityGateway.Route, RouteOutput.Handler, Sha
         return current instanceof RemoteTarget remote
                 ? remote.streams().admits(tell, leave.view().isLeaving())
                 : hasRoomToHold(tell);
+    }
+
+    @Override
+    public @Nullable ReceiverWait findWaitOfReceiver(RequestDelivery tell) {
+        ShardHost localHost = target == localTarget ? host : null;
+        Activation receiver = localHost == null ? null : localHost.findOpenActivation(tell.entityId(), null);
+        return receiver == null ? null : receiver.receiverWait();
     }
 
     private boolean mayOverdraw(RequestDelivery tell, ShardHost localHost, @Nullable Activation receiver) {

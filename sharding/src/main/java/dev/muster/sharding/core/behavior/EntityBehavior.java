@@ -382,14 +382,14 @@ public final class EntityBehavior {
     }
 
     /** Returns why an incoming tell has to wait before its handler, or null. */
-    public @Nullable WriteBlockedException checkRoomForTell() {
+    public @Nullable WriteBlockedException checkRoomForTell(boolean breaksCycle) {
         String overloadReason = overloadReason();
         if (overloadReason != null) {
             return new WriteBlockedException(
                     overloadReason, WriteBlockedException.Kind.PIPES, () -> pendingPipes < MAX_PENDING_PIPES);
         }
         TellBackPressure backPressure = sideEffects.tellBackPressure();
-        return backPressure == null ? null : backPressure.checkBeforeHandler();
+        return backPressure == null ? null : backPressure.checkBeforeHandler(breaksCycle);
     }
 
     /**

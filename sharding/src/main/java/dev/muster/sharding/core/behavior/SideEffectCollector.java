@@ -5,9 +5,9 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.TellReservation;
+import dev.muster.sharding.foundation.request.ReceiverWait;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +57,9 @@ public final class SideEffectCollector {
     private @Nullable TellReservation reservation;
 
     private InputSource inputSource = InputSource.CALLER;
+
+    /** False in a deadlock, where each restart would otherwise allow another excess. */
+    private boolean mayExceedReceivers = true;
 
     /** The size of the tells of the latest handler. */
     private long handlerTellBytes;
@@ -250,16 +253,24 @@ public final class SideEffectCollector {
         return reservation.tryAdd(bytes);
     }
 
-    public void setInputSource(InputSource source) {
+    /** Returns whether the deferred tells should leave before another handler adds to them. */
+    public boolean hasManyUnsentTells() {
+        return reservation != null && reservation.isLarge();
+    }
+
+    public long handlerTellBytes() {
+        return handlerTellBytes;
+    }
+
+    public void setInputSource(InputSource source, boolean mayExceed) {
         inputSource = source;
+        mayExceedReceivers = mayExceed;
     }
 
     /**
      * Handles a tell that has no room. Returns true if it may be sent anyway, and false if the caller has to throw.
-     *
-     * @param hasRoom returns whether the same tell would have room now
      */
-    public boolean onTellRefused(RuntimeException refusal, MemoryBudget budget, int bytes, BooleanSupplier hasRoom) {
+    public boolean onTellRefused(RuntimeException refusal, MemoryBudget budget, int bytes, ReceiverWait wait) {
         if (inputSource == InputSource.CALLER) {
             return false;
         }
@@ -267,10 +278,10 @@ public final class SideEffectCollector {
             tellBackPressure = new TellBackPressure();
         }
         if (inputSource == InputSource.NOBODY || !isHandlerRunning || hasActedOutside) {
-            return tellBackPressure.tryExceed(bytes, budget, hasRoom);
+            return mayExceedReceivers && tellBackPressure.tryExceed(bytes, budget, wait);
         }
         if (handlerTellBytes <= budget.limitBytes() / 2) { // More than that might never fit.
-            tellBackPressure.onRefused(refusal, hasRoom);
+            tellBackPressure.onRefused(refusal, wait);
         }
         return false;
     }

@@ -1,7 +1,7 @@
 package dev.muster.sharding.core.behavior;
 
 import dev.muster.sharding.foundation.memory.MemoryBudget;
-import java.util.function.BooleanSupplier;
+import dev.muster.sharding.foundation.request.ReceiverWait;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,34 +20,40 @@ public final class TellBackPressure {
     /** An entity may exceed the limits of its receivers by the memory budget divided by this. */
     private static final int EXCESS_DIVISOR = 64;
 
-    private BooleanSupplier hasRoom = () -> true;
+    private ReceiverWait wait = new ReceiverWait(() -> true, () -> null);
     private @Nullable RuntimeException refusal;
     private long excessBytes;
+    private boolean hasExceededSinceBlocked;
 
     /** Records the exception that a repeatable handler is about to get. */
-    void onRefused(RuntimeException thrown, BooleanSupplier condition) {
+    void onRefused(RuntimeException thrown, ReceiverWait forRoom) {
         refusal = thrown;
-        hasRoom = condition;
+        wait = forRoom;
     }
 
     /** Returns whether a tell may be sent without room. */
-    boolean tryExceed(int bytes, MemoryBudget budget, BooleanSupplier condition) {
+    boolean tryExceed(int bytes, MemoryBudget budget, ReceiverWait forRoom) {
         long limitBytes = budget.limitBytes() / EXCESS_DIVISOR;
-        if (excessBytes >= limitBytes && hasRoom.getAsBoolean()) {
+        if (excessBytes >= limitBytes && wait.hasRoom()) {
             excessBytes = 0;
         }
         if (excessBytes >= limitBytes || !budget.mayOverdraw(bytes)) {
             return false;
         }
         excessBytes += bytes;
-        hasRoom = condition;
+        hasExceededSinceBlocked = true;
+        wait = forRoom;
         return true;
     }
 
-    /** Returns why an incoming tell has to wait before its handler, or null. */
-    public @Nullable WriteBlockedException checkBeforeHandler() {
-        if (excessBytes > 0 && !hasRoom.getAsBoolean()) {
-            return blocked();
+    /**
+     * Returns why an incoming tell has to wait before its handler, or null.
+     *
+     * @param breaksCycle whether the wait can end only if such tells run, which they may until one adds to the excess
+     */
+    public @Nullable WriteBlockedException checkBeforeHandler(boolean breaksCycle) {
+        if (excessBytes > 0 && !wait.hasRoom()) {
+            return breaksCycle && !hasExceededSinceBlocked ? null : blocked();
         }
         excessBytes = 0;
         return null;
@@ -60,7 +66,7 @@ public final class TellBackPressure {
     }
 
     private WriteBlockedException blocked() {
-        return new WriteBlockedException(
-                "the receiver of its tells has no room", WriteBlockedException.Kind.RECEIVER, hasRoom);
+        hasExceededSinceBlocked = false;
+        return new WriteBlockedException("the receiver of its tells has no room", wait);
     }
 }

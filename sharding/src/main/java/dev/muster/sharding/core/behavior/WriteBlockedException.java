@@ -1,6 +1,8 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.sharding.foundation.request.ReceiverWait;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Signals that an input cannot take effect until some of the entity's earlier work has ended. Nothing was done. The
@@ -11,6 +13,7 @@ public final class WriteBlockedException extends RuntimeException {
 
     private final transient BooleanSupplier canRetry;
     private final Kind kind;
+    private final transient @Nullable ReceiverWait receiverWait;
 
     /** What the input waits for. */
     public enum Kind {
@@ -29,7 +32,17 @@ public final class WriteBlockedException extends RuntimeException {
     }
 
     public WriteBlockedException(String reason, Kind kind, BooleanSupplier canRetry) {
+        this(reason, kind, canRetry, null);
+    }
+
+    WriteBlockedException(String reason, ReceiverWait wait) {
+        this(reason, Kind.RECEIVER, wait::hasRoom, wait);
+    }
+
+    private WriteBlockedException(
+            String reason, Kind kind, BooleanSupplier canRetry, @Nullable ReceiverWait receiverWait) {
         super(reason, null, false, false);
+        this.receiverWait = receiverWait;
         this.kind = kind;
         this.canRetry = canRetry;
     }
@@ -42,6 +55,11 @@ public final class WriteBlockedException extends RuntimeException {
     /** Returns whether the handler called {@code forget()}. */
     public boolean isErasure() {
         return kind == Kind.ERASURE;
+    }
+
+    /** Returns null unless the kind is {@link Kind#RECEIVER}. */
+    public @Nullable ReceiverWait receiverWait() {
+        return receiverWait;
     }
 
     public Kind kind() {

@@ -5,10 +5,12 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
+import dev.muster.sharding.foundation.request.ReceiverWait;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.SenderHash;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +41,10 @@ import org.jspecify.annotations.Nullable;
  *       acknowledged.
  * </ul>
  *
+ * <p>A tell that waits for room in a {@linkplain ReceiverWait cycle} may need the room of the tells behind it. Order is
+ * promised only for each sender, so the tells of other entities are then <em>promoted</em> to the front. If that helps no
+ * entity in the cycle for a second, the backlog <em>sheds</em>: it fails each tell that is blocked, until there is room.
+ *
  * <p>{@code once} sends a request as a series of short attempts. Its position is reserved between two attempts.
  *
  * <p>Not thread safe: the entity's activation owns it.
@@ -55,6 +61,9 @@ final class Backlog {
      * How long a request's position is reserved. Longer than the longest backoff between two attempts of {@code once}.
      */
     private static final long RESERVATION_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** Tells that are still in a mailbox may end a deadlock, so it has to last for this many ticks. */
+    private static final int DEADLOCK_TICKS = 10;
 
     private final long askTimeoutNanos;
     private final BiConsumer<RequestDelivery, String> onFailure;
@@ -83,6 +92,16 @@ final class Backlog {
     /** A handler whose tell had no room runs again at most once for each tick, because its condition is only a hint. */
     private boolean awaitsTick;
 
+    /** Read by other entities. Null unless the first request waits for a receiver, or the backlog is shedding. */
+    private volatile @Nullable ReceiverWait receiverWait;
+
+    private volatile int firstSender = SenderHash.NO_ENTITY;
+
+    /** The senders whose first tell has been blocked in a cycle since the last progress. */
+    private final Set<Integer> blockedSenders = new HashSet<>();
+
+    private int deadlockedTicks;
+
     private long lastProgressNanos;
     /** An ask that has waited too long. The blocked requests ahead of it are failed so that it can run. */
     private @Nullable Entry urgentAsk;
@@ -107,6 +126,8 @@ final class Backlog {
         private long overtakingWritesAtArrival;
         /** Whether it has been tried out of turn, and would write. */
         private boolean cannotPass;
+
+        private boolean isPromoted;
         /**
          * Whether the last attempt of this {@code once} request has failed and its position is reserved for the next
          * attempt.
@@ -233,12 +254,127 @@ final class Backlog {
                             + " was not erased, because a message that arrived after this request has changed it"));
             return;
         }
+        receiverWait = null;
+        deadlockedTicks = 0;
         kind = blockKind;
         awaitsTick = blockKind == Kind.RECEIVER;
         running = null;
         blocked = first();
         reason = blockReason;
         isUnblocked = condition;
+    }
+
+    /** Records that the tell whose turn it was waits for room at a receiver, or fails it if that wait cannot end. */
+    void blockForReceiver(String blockReason, ReceiverWait wait) {
+        Entry tell = running;
+        if (tell != null && isShedding()) {
+            wait.setExhausted(true);
+            receiverWait = wait;
+            if (wait.isDeadlocked()) {
+                remove(tell);
+                onFailure.accept(
+                        tell.delivery,
+                        tell.delivery.label() + " cannot handle a tell: " + blockReason
+                                + " and waits for this entity in turn; send fewer tells from each handler, or raise muster.memory-budget");
+                return;
+            }
+        }
+        block(blockReason, Kind.RECEIVER, wait::hasRoom);
+        wait.setExhausted(false);
+        receiverWait = wait;
+        firstSender = blocked == null ? SenderHash.NO_ENTITY : blocked.sender;
+    }
+
+    /** Thread safe. */
+    @Nullable
+    ReceiverWait receiverWait() {
+        return receiverWait;
+    }
+
+    /** Returns the {@link SenderHash} of the request whose turn it is. Thread safe; the result may be stale. */
+    int firstSender() {
+        return firstSender;
+    }
+
+    /** Returns whether this request has its turn in order to free the room for which a cycle is waiting. */
+    boolean breaksCycle(Object request) {
+        return running != null && isRunning(request) && (running.isPromoted || isShedding());
+    }
+
+    /** Returns whether this request has its turn during a deadlock. */
+    boolean isShedding(@Nullable Object request) {
+        return isShedding() && isRunning(request);
+    }
+
+    private boolean isShedding() {
+        return deadlockedTicks >= DEADLOCK_TICKS;
+    }
+
+    private void endReceiverWait() {
+        receiverWait = null;
+        deadlockedTicks = 0;
+        blockedSenders.clear();
+    }
+
+    /** Promotes other tells if the first one waits in a cycle, and starts shedding if none is left for long enough. */
+    private void breakCycle() {
+        ReceiverWait wait = receiverWait;
+        Entry first = first();
+        if (wait == null || isShedding()) {
+            return;
+        }
+        if (first == null || first != blocked || !wait.isInCycle()) {
+            wait.setExhausted(false);
+            deadlockedTicks = 0;
+            blockedSenders.clear();
+            return;
+        }
+        blockedSenders.add(first.sender);
+        if (tryPromote()) {
+            receiverWait = null;
+            deadlockedTicks = 0;
+            blocked = null;
+            return;
+        }
+        wait.setExhausted(true);
+        deadlockedTicks = wait.isDeadlocked() ? deadlockedTicks + 1 : 0;
+        if (isShedding()) {
+            blocked = null;
+        }
+    }
+
+    /** Moves the tells of one entity to the front. It prefers the entity with the most, which frees the most room. */
+    private boolean tryPromote() {
+        List<Integer> senders = countsBySender.entrySet().stream()
+                .sorted(Map.Entry.<Integer, Integer>comparingByValue()
+                        .reversed()
+                        .thenComparing(Map.Entry::getKey))
+                .map(Map.Entry::getKey)
+                .toList();
+        for (int sender : senders) {
+            List<Entry> promoted = blockedSenders.contains(sender) ? List.of() : findLeadingTells(sender);
+            if (!promoted.isEmpty()) {
+                List<Entry> all = List.copyOf(queue);
+                all.forEach(entry -> entry.isPromoted = false);
+                promoted.forEach(entry -> entry.isPromoted = true);
+                queue.clear();
+                queue.addAll(promoted);
+                queue.addAll(all);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the tells of an entity that come before any other request that it may have sent. */
+    private List<Entry> findLeadingTells(int sender) {
+        return queue.stream()
+                .filter(entry -> entry.sender != SenderHash.NO_ENTITY)
+                .filter(entry -> entry.sender == sender
+                        || entry.sender == SenderHash.UNKNOWN_ENTITY
+                        || sender == SenderHash.UNKNOWN_ENTITY)
+                .takeWhile(entry -> entry.sender == sender && entry.delivery.isTell())
+                .toList();
     }
 
     /** Returns whether this request is being tried ahead of a blocked tell, so that it must not write. */
@@ -297,6 +433,11 @@ final class Backlog {
     RequestDelivery poll(long nowNanos) {
         finishRunning(nowNanos);
         for (Entry first = first(); first != null; first = first()) {
+            firstSender = first.sender;
+            ReceiverWait wait = receiverWait;
+            if (wait != null && first != blocked && !(isShedding() && wait.isDeadlocked())) {
+                endReceiverWait();
+            }
             boolean isOverdue = isOverdue(nowNanos);
             if (removeIfExpired(first, nowNanos)) {
                 continue;
@@ -357,6 +498,7 @@ final class Backlog {
         awaitsTick = false;
         finishRunning(nowNanos);
         List.copyOf(asks).forEach(ask -> removeIfExpired(ask, nowNanos));
+        breakCycle();
         overtakenKeys.values().removeIf(untilNanos -> nowNanos - untilNanos >= 0);
         if (isOverdue(nowNanos) && kind == Kind.OUTBOX && blocked != null && blocked.delivery.isTell()) {
             unblock(); // It may exceed the outbox's limit now, at the rate that applies to messages.
@@ -469,6 +611,7 @@ final class Backlog {
         if (finished == first()) {
             lastProgressNanos = nowNanos;
             isPassable = false;
+            blockedSenders.clear();
         } else {
             isPassable = true;
             asks.stream().takeWhile(ask -> ask != finished).toList().forEach(this::removeAsOvertaken);

@@ -117,6 +117,7 @@ final class Commit {
     boolean accepts(EntityInput input) {
         if (state != State.OPEN
                 || !input.canShareCommit()
+                || instance.behavior().sideEffects().hasManyUnsentTells()
                 || mailbox.platform().nanoTime() - openedNanos > MAX_OPEN_NANOS) {
             return false;
         }

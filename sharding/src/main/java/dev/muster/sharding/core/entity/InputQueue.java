@@ -2,6 +2,7 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.foundation.memory.MemoryUse;
+import dev.muster.sharding.foundation.request.ReceiverWait;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.RequestObstacle;
 import dev.muster.sharding.foundation.request.WaitingTellCharge;
@@ -182,7 +183,13 @@ final class InputQueue {
             add(backlog, delivery);
             return;
         }
-        backlog.block(String.valueOf(blocked.getMessage()), blocked.kind(), blocked::canRetry);
+        String reason = String.valueOf(blocked.getMessage());
+        ReceiverWait wait = blocked.receiverWait();
+        if (wait == null) {
+            backlog.block(reason, blocked.kind(), blocked::canRetry);
+        } else {
+            backlog.blockForReceiver(reason, wait);
+        }
     }
 
     /** Queues an ask or a tell behind the blocked request. Returns false if there is none, or it may be bypassed. */

@@ -5,7 +5,9 @@ import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
+import dev.muster.sharding.foundation.request.ReceiverWait;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.sharding.foundation.request.SenderHash;
 import dev.muster.sharding.foundation.request.WaitingTellCharge;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -150,6 +152,9 @@ public abstract class MeteredMailbox extends MailboxRunner {
         if (charge == null) {
             return true;
         }
+        if (blockedTells() != null && !isBelowLargestShare()) {
+            return false; // The tells in the stash will join the backlog too.
+        }
         MessageNode top = peek();
         return waitingRequests() < entities.maxQueuedRequests()
                 && charge.hasRoomFor(tell.estimatedBytes() + takenBytes + (top == null ? 0 : top.stackedBytes()));
@@ -167,15 +172,32 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     /**
      * Returns whether this entity, whose own tells are blocked, may send a tell to a receiver without room because that
-     * holds no more than it does. Every cycle of full entities has one that may, so they do not deadlock. Thread safe; may
-     * be stale.
+     * holds no more than it does. Every cycle of full entities has one that may, so it drains unless its tells multiply.
+     * Thread safe; may be stale.
+     *
+     * <p>An entity may do so to itself only for a tell that it has sent itself, which leaves room to finish the work that
+     * it has begun. It stays below the share of all waiting tells, so that its type keeps accepting them.
      */
+    @SuppressWarnings("ReferenceEquality") // A mailbox has no other identity.
     public final boolean mayPassOn(RequestDelivery tell, @Nullable MeteredMailbox receiver) {
         MemoryBudget budget = entities.budget();
+        if (receiver == this) {
+            Backlog backlog = backlogIfPresent();
+            return backlog != null
+                    && backlog.firstSender() == SenderHash.of(tell)
+                    && heldBytes() < budget.limitBytes() / 16 * 7
+                    && budget.mayOverdraw(tell.estimatedBytes());
+        }
         long receiverBytes = receiver == null ? 0 : receiver.heldBytes();
         return blockedTells() != null
                 && receiverBytes <= Math.min(heldBytes(), budget.limitBytes() / 2)
                 && budget.mayOverdraw(tell.estimatedBytes());
+    }
+
+    /** Returns the wait for a receiver that blocks this entity's tells, or null. Thread safe; may be stale. */
+    public final @Nullable ReceiverWait receiverWait() {
+        Backlog backlog = backlogIfPresent();
+        return backlog == null ? null : backlog.receiverWait();
     }
 
     private long heldBytes() {
@@ -317,7 +339,8 @@ public abstract class MeteredMailbox extends MailboxRunner {
     }
 
     final @Nullable Backlog backlogIfPresent() {
-        return queue == null ? null : queue.backlogIfPresent();
+        InputQueue waiting = queue;
+        return waiting == null ? null : waiting.backlogIfPresent();
     }
 
     final InputQueue getOrCreateQueue() {

@@ -211,8 +211,10 @@ public final class RequestTurn extends Turn {
                 && (!isStateStored() || instance().typeContext().protocol().hasVoidReply(requestType))) {
             return waitForEarlierTells();
         }
-        WriteBlockedException blocked =
-                delivery.isTell() && !delivery.isPipeResult() ? behavior.checkRoomForTell() : null;
+        Backlog backlog = instance().mailbox().backlogIfPresent();
+        WriteBlockedException blocked = delivery.isTell() && !delivery.isPipeResult()
+                ? behavior.checkRoomForTell(backlog != null && backlog.breaksCycle(delivery))
+                : null;
         DeliveryTracker tracker = instance().trackerIfPresent();
         return blocked != null || tracker == null
                 ? blocked

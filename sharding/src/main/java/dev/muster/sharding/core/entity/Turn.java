@@ -166,7 +166,8 @@ public class Turn {
     }
 
     final <T extends @Nullable Object> T runInContext(Supplier<T> userCode) {
-        instance.behavior().sideEffects().setInputSource(inputSource());
+        Backlog backlog = instance.mailbox().backlogIfPresent();
+        instance.behavior().sideEffects().setInputSource(inputSource(), backlog == null || !backlog.isShedding(input));
         return instance.mailbox().runInContext(context, userCode);
     }
 

@@ -6,6 +6,7 @@ package dev.muster.sharding.foundation.memory;
  */
 public final class TellReservation {
     private static final long BLOCK_BYTES = 4 << 10;
+    private static final int LARGE_DIVISOR = 64;
 
     private final MemoryBudget budget;
     private long bytes;
@@ -26,6 +27,11 @@ public final class TellReservation {
         }
         bytes += tellBytes;
         return true;
+    }
+
+    /** Returns whether these tells could take a receiver far past its limit, which does not count them until they leave. */
+    public boolean isLarge() {
+        return bytes > Math.max(BLOCK_BYTES, budget.limitBytes() / LARGE_DIVISOR);
     }
 
     /** Is called when all the tells have been sent or discarded. */
