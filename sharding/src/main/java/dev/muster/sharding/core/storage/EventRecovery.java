@@ -10,6 +10,7 @@ import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.foundation.protocol.Envelope;
 import dev.muster.sharding.foundation.protocol.SnapshotSchema;
 import dev.muster.sharding.foundation.protocol.SnapshotSchema.Usability;
+import dev.muster.sharding.foundation.protocol.UnreadValues;
 import dev.muster.sharding.foundation.threads.ThreadProgress;
 import java.util.ArrayList;
 import java.util.List;
@@ -345,6 +346,10 @@ final class EventRecovery implements PagedReplay.Listener {
             return false;
         }
         if (failOnForeignItem()) {
+            return true;
+        }
+        if (plan.unreadField() != null) {
+            failAsUnreadable(UnreadValues.refusalOf(plan.unreadField()));
             return true;
         }
         failAsUnreadable(new UnserializableMessage("events from number " + (replay.replayedTo() + 1)

@@ -2,8 +2,10 @@ package dev.muster.sharding.core.storage;
 
 import dev.muster.sharding.core.delivery.DeliveryRecord;
 import dev.muster.sharding.foundation.protocol.SnapshotSchema.Usability;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -18,15 +20,17 @@ import org.jspecify.annotations.Nullable;
  * @param isOwnSlot whether that slot holds a snapshot with the current schema
  * @param unusedSnapshotsUpTo the highest sequence number of a snapshot that was not chosen; 0 if there is none
  * @param hasForeignSnapshots whether the other slot holds a snapshot
+ * @param unreadField a newer release's Protobuf field that makes a snapshot unusable; null if there is none
  */
 record RecoveryPlan(
         @Nullable Candidate startSnapshot,
         SnapshotSlot slot,
         boolean isOwnSlot,
         long unusedSnapshotsUpTo,
-        boolean hasForeignSnapshots) {
+        boolean hasForeignSnapshots,
+        @Nullable UnreadComponent unreadField) {
     /** The plan for an entity without snapshots. */
-    static final RecoveryPlan ALL_EVENTS = new RecoveryPlan(null, SnapshotSlot.FIRST, false, 0, false);
+    static final RecoveryPlan ALL_EVENTS = new RecoveryPlan(null, SnapshotSlot.FIRST, false, 0, false, null);
 
     /**
      * The newest snapshot in one slot.
@@ -34,6 +38,7 @@ record RecoveryPlan(
      * @param state the state, converted to the current schema; null if the snapshot is unusable
      * @param deliveryState the delivery state stored with it
      * @param isPartial see {@link dev.muster.sharding.foundation.protocol.SnapshotSchema#isPartial}
+     * @param unreadField a newer release's Protobuf field that makes it unusable; null if there is none
      */
     record Candidate(
             SnapshotSlot slot,
@@ -41,7 +46,8 @@ record RecoveryPlan(
             Usability usability,
             @Nullable Object state,
             DeliveryRecord deliveryState,
-            boolean isPartial) {}
+            boolean isPartial,
+            @Nullable UnreadComponent unreadField) {}
 
     /**
      * Chooses among the snapshots that were found.
@@ -65,7 +71,12 @@ record RecoveryPlan(
                 slot,
                 currentSchema != null,
                 unusedSnapshotsUpTo,
-                candidates.stream().anyMatch(candidate -> candidate.slot() != slot));
+                candidates.stream().anyMatch(candidate -> candidate.slot() != slot),
+                candidates.stream()
+                        .map(Candidate::unreadField)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .orElse(null));
     }
 
     /** Returns the sequence number of the last event that need not be replayed. */

@@ -3,6 +3,7 @@ package dev.muster.sharding.core.storage;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.storage.RecoveryPlan.Candidate;
 import dev.muster.sharding.foundation.protocol.Envelope;
+import dev.muster.sharding.foundation.protocol.UnreadValues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -177,7 +178,9 @@ public final class StateRebuilder {
             snapshotNr = 0;
         } else {
             hasMissingEvents = true;
-            if (gap == StateReplay.Gap.IN_UNUSABLE_SNAPSHOT) {
+            if (gap == StateReplay.Gap.IN_UNUSABLE_SNAPSHOT && plan.unreadField() != null) {
+                failure = UnreadValues.refusalOf(plan.unreadField()).getMessage();
+            } else if (gap == StateReplay.Gap.IN_UNUSABLE_SNAPSHOT) {
                 failure = "events from number " + (replay.replayedTo() + 1)
                         + " on are deleted, and the snapshot that contains them has another state schema"
                         + " or was not written by Muster";

@@ -12,6 +12,7 @@ import dev.muster.sharding.foundation.protocol.RolloutGuard;
 import dev.muster.sharding.foundation.protocol.SnapshotSchema;
 import dev.muster.sharding.foundation.protocol.SnapshotSchema.Usability;
 import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.util.List;
 import java.util.function.Consumer;
@@ -85,28 +86,33 @@ public record TypeStorage(
             SelectedSnapshot snapshot,
             Consumer<UnserializableMessage> onUnreadable) {
         long sequenceNr = snapshot.metadata().sequenceNr();
+        UnreadComponent unreadField = null;
         if (snapshot.snapshot() instanceof StoredState stored) {
             Usability usability = protocol.snapshotSchema().usabilityOf(stored.state(), fingerprintOf(snapshot));
             try {
                 Decoded decoded = usability == Usability.UNUSABLE ? null : protocol.decodeState(stored.state());
                 // The fingerprint covers all other components.
-                if (decoded != null
-                        && rollout.unreadValues()
+                unreadField = decoded == null
+                        ? null
+                        : rollout.unreadValues()
                                 .findNewerField(entityId, decoded)
-                                .isEmpty()) {
+                                .orElse(null);
+                if (decoded != null && unreadField == null) {
                     return new Candidate(
                             slot,
                             sequenceNr,
                             usability,
                             decoded.valueEvenIfPartial(),
                             stored.deliveryState(),
-                            isPartial(snapshot));
+                            isPartial(snapshot),
+                            null);
                 }
             } catch (UnserializableMessage failure) {
                 onUnreadable.accept(failure);
             }
         }
-        return new Candidate(slot, sequenceNr, Usability.UNUSABLE, null, DeliveryRecord.EMPTY, isPartial(snapshot));
+        return new Candidate(
+                slot, sequenceNr, Usability.UNUSABLE, null, DeliveryRecord.EMPTY, isPartial(snapshot), unreadField);
     }
 
     static boolean isPartial(SelectedSnapshot snapshot) {
