@@ -43,6 +43,10 @@ public final class Decoded {
             return emptyValue != null && emptyValue.isNull();
         }
 
+        boolean isEmptyCollection() {
+            return emptyValue != null && (emptyValue.isContainerNode() || emptyValue.isBinary());
+        }
+
         public boolean hasValue() {
             return emptyValue == null;
         }

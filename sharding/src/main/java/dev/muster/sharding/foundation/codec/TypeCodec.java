@@ -400,6 +400,11 @@ public final class TypeCodec {
         Optional<String> loss = decoded.findIgnored(Decoded.Ignored::hasValue)
                 .map(lost -> lost.recordName() + " has no component [" + lost.name() + "], which has a value")
                 .or(decoded::change);
+        if (loss.isEmpty()
+                && decoded.findIgnored(Decoded.Ignored::isEmptyCollection).isPresent()) {
+            // Two elements of a set become one if they differ only in that the other has null there.
+            loss = readExactly("", encoded).change();
+        }
         if (loss.isPresent()) {
             throw new ReleaseMismatchException(description + " cannot be decoded: " + loss.get());
         }

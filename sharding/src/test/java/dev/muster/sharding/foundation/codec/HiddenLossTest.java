@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -70,6 +71,26 @@ class HiddenLossTest {
         assertThat(findLoss(new SortingPrices(prices), true)).isEmpty();
         assertThat(findLoss(new Prices(sorted(Comparator.reverseOrder(), prices)), false))
                 .isEmpty();
+    }
+
+    record OldLine(long cents) {}
+
+    record NewLine(long cents, List<String> tags) {}
+
+    record OldOrder(Set<OldLine> lines) {}
+
+    record NewOrder(Set<NewLine> lines) {}
+
+    @Test
+    void a_request_is_refused_if_ignoring_an_empty_list_merges_elements_of_a_set() {
+        TypeCodec sender = TypeCodec.of(NewOrder.class);
+        TypeCodec receiver = TypeCodec.of(OldOrder.class);
+        NewLine empty = new NewLine(1, List.of());
+        Cbor merging = sender.encode(new NewOrder(Set.of(empty, new NewLine(1, null))));
+        Cbor distinct = sender.encode(new NewOrder(Set.of(empty, new NewLine(2, null))));
+
+        assertThatThrownBy(() -> receiver.decodeStrict(merging)).isInstanceOf(ReleaseMismatchException.class);
+        assertThat(receiver.decodeStrict(distinct)).isEqualTo(new OldOrder(Set.of(new OldLine(1), new OldLine(2))));
     }
 
     @Test
