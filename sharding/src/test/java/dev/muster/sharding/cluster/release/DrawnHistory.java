@@ -29,6 +29,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
@@ -46,10 +47,11 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.apache.pekko.persistence.SelectedSnapshot;
 
 /**
- * Plays rollouts, canaries and rollbacks of a {@link DrawnLineage} on one store. Each acknowledged value must reach
- * recovery, a view and a consumer unchanged. A release or a write may be refused instead, and any reader may wait until
- * the newest release serves. Handlers also replace records, and no reader may find a value that the last write of its
- * record did not have. Neither retention nor an erasure may delete an event that the consumer has had to wait for.
+ * Plays rollouts, canaries, hotfixes, crashes and rollbacks of a {@link DrawnLineage} on one store. Each acknowledged
+ * value must reach recovery, a view and a consumer unchanged. A release or a write may be refused instead, and a reader
+ * may wait unless its release derives from all that have served. Handlers also replace records, and no reader may find
+ * a value that the last write of its record did not have. Neither retention nor an erasure may delete an event that the
+ * consumer has had to wait for.
  */
 final class DrawnHistory implements AutoCloseable {
     private static final Config CONFIG = ConfigFactory.defaultReference();
@@ -60,7 +62,9 @@ final class DrawnHistory implements AutoCloseable {
     private final RandomGenerator consumerLag;
     private final RandomGenerator replacements;
     private final RandomGenerator deletions;
+    private final RandomGenerator crashes;
     private final Storage storage;
+    private final Release hotfix;
     private final List<Release> releases = new ArrayList<>();
     private final MemoryContractStore contracts = new MemoryContractStore();
     private final SimulatedCluster cluster;
@@ -81,6 +85,7 @@ final class DrawnHistory implements AutoCloseable {
     private final Set<String> delayedEntries = new TreeSet<>();
 
     private boolean isConsumerHeld;
+    private boolean hasForked;
     private Release settled;
     private Release running;
     private Release other;
@@ -88,14 +93,17 @@ final class DrawnHistory implements AutoCloseable {
     private int newestServed;
     private int lastKey;
 
-    DrawnHistory(Storage storage, List<Compiled> lineage, long seed, Map<String, Integer> counts) {
+    DrawnHistory(DrawnLineage lineage, List<Compiled> compiled, long seed, Map<String, Integer> counts) {
         this.random = new SplittableRandom(seed);
         this.consumerLag = new SplittableRandom(~seed);
         this.replacements = new SplittableRandom(seed).split();
         this.deletions = new SplittableRandom(~seed).split();
-        this.storage = storage;
+        this.crashes = new SplittableRandom(seed).split().split();
+        this.storage = lineage.storage;
         this.counts = counts;
-        lineage.forEach(compiled -> releases.add(new Release(releases.size(), compiled)));
+        compiled.subList(0, DrawnLineage.RELEASES)
+                .forEach(release -> releases.add(new Release(releases.size(), "" + releases.size(), release)));
+        hotfix = new Release(lineage.hotfixBase, lineage.hotfixBase + "-fixed", compiled.get(DrawnLineage.RELEASES));
         settled = releases.get(0);
         running = settled;
         cluster = new SimulatedCluster(
@@ -110,26 +118,34 @@ final class DrawnHistory implements AutoCloseable {
             if (index >= 0) {
                 deploy(releases.get(index), random.nextInt(3) > 0);
             }
+            if (!settled.equals(hotfix) && settled.index >= hotfix.index && random.nextInt(5) == 0) {
+                deploy(hotfix, random.nextInt(3) > 0);
+            }
         }
         while (settled.index < newestServed && deploy(releases.get(settled.index + 1), true)) {
             trace.append("\nreturned");
         }
-        require(consume() || settled.index < newestServed, "the consumer waits although the newest release serves");
+        require(consume() || mayLackStoredData(), "the consumer waits although the newest release serves");
         acknowledged.keySet().forEach(this::read);
     }
 
+    /** Returns whether a release has served from which the running one does not derive. */
+    private boolean mayLackStoredData() {
+        return running.index < newestServed || (hasForked && !running.equals(hotfix));
+    }
+
     private boolean deploy(Release next, boolean finishes) {
-        String change = releases.get(Math.max(next.index, settled.index))
+        String change = (next.equals(hotfix) ? hotfix : releases.get(Math.max(next.index, settled.index)))
                 .compiled
                 .edition()
                 .change();
-        trace.append("\ndeploy " + next.index + " (" + change + ")" + (finishes ? "" : " as a canary"));
+        trace.append("\ndeploy " + next.hash + " (" + change + ")" + (finishes ? "" : " as a canary"));
         List<TypeProtocol> protocols = List.of(next.compiled.protocol());
         searchedRisks = contracts.current.findRisks(protocols);
         Release previous = settled;
         boolean isExclusive = contracts
                 .current
-                .findExclusiveRisk(protocols, Set.of("" + previous.index))
+                .findExclusiveRisk(protocols, Set.of(previous.hash))
                 .isPresent();
         boolean stopsAll = isExclusive || (finishes && random.nextInt(4) == 0);
         StoredDataCheck check = new StoredDataCheck(() -> store, protocols);
@@ -140,6 +156,7 @@ final class DrawnHistory implements AutoCloseable {
         if (refusal.isPresent()) {
             trace.append(" refused: ").append(refusal.get());
             count("refused release");
+            count("refused " + change);
             return false;
         }
         if (!canUpcast(next.compiled)) {
@@ -147,6 +164,7 @@ final class DrawnHistory implements AutoCloseable {
             return false;
         }
         count(change);
+        hasForked |= change.equals(DrawnLineage.FORKING_HOTFIX);
         newestServed = Math.max(newestServed, next.index);
         givenUp.addAll(next.compiled.edition().removed());
         for (int move = stopsAll ? 0 : random.nextInt(1, 3); move > 0; move--) {
@@ -179,7 +197,7 @@ final class DrawnHistory implements AutoCloseable {
     }
 
     private void run(Release release, Release beside) {
-        trace.append("\n  on " + release.index + (beside == null ? " alone" : ""));
+        trace.append("\n  on " + release.hash + (beside == null ? " alone" : ""));
         running = release;
         other = beside;
         cluster.switchTo(release);
@@ -220,7 +238,7 @@ final class DrawnHistory implements AutoCloseable {
             acknowledged.keySet().removeIf(key -> idOf(key).equals(id));
         } else {
             require(
-                    isConsumerHeld || running.index < newestServed,
+                    isConsumerHeld || mayLackStoredData(),
                     "an erasure waits although no release has stalled the consumer");
         }
     }
@@ -261,15 +279,46 @@ final class DrawnHistory implements AutoCloseable {
             count("refused request");
             return;
         }
-        if (ask(idOf(key), request).isEmpty()) {
-            count("refused write");
-            return;
-        }
         Object received = DrawnValue.componentOf(
                 storage == Storage.WORKFLOW ? DrawnValue.componentOf(request, 0) : request,
                 storage == Storage.WORKFLOW ? 0 : 1);
-        acknowledge(key, key, received);
-        requireSame(value, acknowledged.get(key), Reader.HANDLER, key + " in the handler");
+        Object stored = withReservedFields(valueOf(received), value);
+        boolean isInterrupted = crashes.nextInt(8) == 0;
+        if (isInterrupted) {
+            trace.append(" during a crash");
+            noteWrite(key, stored); // It may be stored although its caller gets no reply.
+            crashAfter(crashes.nextInt(6));
+        }
+        if (ask(idOf(key), request).isEmpty()) {
+            count(isInterrupted ? "write that a crash fails" : "refused write");
+            return;
+        }
+        acknowledge(key, key, stored);
+        requireSame(value, valueOf(received), Reader.HANDLER, key + " in the handler");
+    }
+
+    private void crashAfter(int steps) {
+        cluster.submit(steps == 0 ? cluster::restartAll : () -> crashAfter(steps - 1));
+    }
+
+    /** Unlike a record, a Protobuf message keeps the caller's value in a field that the handler's release has dropped. */
+    private Object withReservedFields(Object received, Object sent) {
+        if (!(received instanceof Parts after && sent instanceof Parts before)) {
+            return received;
+        }
+        Map<String, Object> parts = new LinkedHashMap<>();
+        after.byKey()
+                .forEach((key, part) ->
+                        parts.put(key, withReservedFields(part, before.byKey().get(key))));
+        running.compiled
+                .edition()
+                .root()
+                .parts()
+                .filter(type -> type.kind() == DrawnType.Kind.MESSAGE && type.id() == after.recordId())
+                .flatMap(message -> message.dropped().stream())
+                .filter(before.byKey()::containsKey)
+                .forEach(number -> parts.put(number, before.byKey().get(number)));
+        return new Parts(after.recordId(), parts, after.isOptional());
     }
 
     /** Puts an unrelated record in the place of a stored one, if its type has one. */
@@ -294,15 +343,18 @@ final class DrawnHistory implements AutoCloseable {
                 : release.newRequest("Add", eventKey, object);
         if (ask(idOf(key), request).isPresent()) {
             count("replaced record");
-            acknowledge(key, eventKey, object);
+            acknowledge(key, eventKey, valueOf(object));
         } else {
             count("refused replacement");
         }
     }
 
-    private void acknowledge(String key, String eventKey, Object object) {
-        Object value = valueOf(object);
+    private void acknowledge(String key, String eventKey, Object value) {
         acknowledged.put(key, value);
+        noteWrite(eventKey, value);
+    }
+
+    private void noteWrite(String eventKey, Object value) {
         eventValues.put(eventKey, value);
         if (running.compiled.edition().legacy() == null) {
             firstVersionValues.add(value);
@@ -325,7 +377,7 @@ final class DrawnHistory implements AutoCloseable {
             Map<?, ?> all = (Map<?, ?>)
                     ask(idOf(key), running.compiled.newRequest("Get")).orElse(null);
             if (all == null) {
-                require(running.index < newestServed, "the entity does not start");
+                require(mayLackStoredData(), "the entity does not start");
                 count("stopped entity");
             } else {
                 requireSame(acknowledged.get(key), valueOf(all.get(key)), Reader.STORED, key + " in the entity");
@@ -343,7 +395,7 @@ final class DrawnHistory implements AutoCloseable {
                     .state();
         } catch (IllegalStateException | UnserializableMessage refused) {
             require(
-                    running.index < newestServed && refused.getMessage().contains("a newer release"),
+                    mayLackStoredData() && refused.getMessage().contains("a newer release"),
                     "the view fails: " + refused);
             return null;
         }
@@ -521,13 +573,17 @@ final class DrawnHistory implements AutoCloseable {
     }
 
     private final class Release implements SimulatedApplication {
+        /** A hotfix has the index of the release from which it derives. */
         private final int index;
+
+        private final String hash;
         private final Compiled compiled;
         private ReleaseManager manager;
         private EntityTypeContext context;
 
-        Release(int index, Compiled compiled) {
+        Release(int index, String hash, Compiled compiled) {
             this.index = index;
+            this.hash = hash;
             this.compiled = compiled;
         }
 
@@ -546,13 +602,12 @@ final class DrawnHistory implements AutoCloseable {
             context = node.typeContextOf(compiled.type().type());
             context.rollout().deletionHold().setReaders(new HeldConsumer());
             List<TypeProtocol> protocols = List.of(context.protocol());
-            manager = new ReleaseManager(
-                    "" + index, () -> protocols, name -> context.rollout(), contracts, Runnable::run);
+            manager = new ReleaseManager(hash, () -> protocols, name -> context.rollout(), contracts, Runnable::run);
             // Only the release that is being deployed searches the store. The other has been running all along.
             manager.joinContract(equals(settled) ? contracts.current.findRisks(protocols) : searchedRisks)
                     .toCompletableFuture()
                     .join();
-            manager.setMemberHashes(other == null ? Set.of() : Set.of("" + other.index));
+            manager.setMemberHashes(other == null ? Set.of() : Set.of(other.hash));
             if (other != null) {
                 manager.onOtherReleaseJoined();
             }

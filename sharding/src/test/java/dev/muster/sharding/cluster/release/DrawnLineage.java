@@ -25,9 +25,17 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
-/** Draws the records, beans and converted classes of an application, and then the changes of its next releases, and compiles them. */
+/**
+ * Draws the records, beans, converted classes and Protobuf messages of an application, the changes of its next releases
+ * and a hotfix of an earlier one, and compiles them.
+ */
 public final class DrawnLineage {
-    private static final int RELEASES = 3;
+    /** The hotfix follows these in {@link #editions}. */
+    static final int RELEASES = 3;
+
+    static final String HOTFIX = "hotfix";
+    static final String FORKING_HOTFIX = "hotfix with a component";
+
     private static final List<String> RECORD_NAMES = List.of("Line", "Line", "Part", "Note");
     private static final Map<String, List<String>> OTHER_SCALARS = Map.of(
             "int", List.of("long", "double", "Integer", "String"),
@@ -46,7 +54,7 @@ public final class DrawnLineage {
                 TYPES
                 public record Get() implements Request<Store, Map<String, ROOT>> {}
                 public record Erase() implements Request<Store, Void> {}
-                public record Quote(MIRROR mirror) implements Request<Store, Void> {}
+                public record Quote(MIRROR mirrorFIXED) implements Request<Store, Void> {}
                 public record Add(String key, ROOT value) implements Request<Store, Void> {}
                 VERSION public record State(Map<String, ROOT> allCOUNT_TYPE) {
                     State with(String key, ROOT value) {
@@ -157,6 +165,10 @@ public final class DrawnLineage {
 
     final Storage storage;
     final List<Edition> editions = new ArrayList<>();
+
+    /** The index of the release from which the hotfix derives. */
+    final int hotfixBase;
+
     private final RandomGenerator random;
     private final String name;
 
@@ -179,6 +191,43 @@ public final class DrawnLineage {
                 editions.add(next);
             }
         }
+        hotfixBase = random.nextInt(RELEASES - 1);
+        editions.add(drawHotfix(editions.get(hotfixBase)));
+    }
+
+    /** A hotfix lacks the changes of later releases, but is no rollback, because it changes a request or a stored type. */
+    private Edition drawHotfix(Edition base) {
+        if (storage != Storage.WORKFLOW && random.nextBoolean()) {
+            return base.with(HOTFIX, base.root(), Stream.of());
+        }
+        DrawnType target = pick(base.root()
+                .parts()
+                .filter(part -> part.kind() == Kind.RECORD || part.kind() == Kind.MESSAGE)
+                .toList());
+        List<Field> fields = new ArrayList<>(target.fields());
+        fields.add(target.kind() == Kind.MESSAGE ? drawMessageField(1) : drawField(1));
+        return base.with(FORKING_HOTFIX, target.withFields(fields), Stream.of());
+    }
+
+    private DrawnType drawMessage(int depth) {
+        return new DrawnType(
+                Kind.MESSAGE,
+                ++lastId,
+                "Entry",
+                Stream.generate(() -> drawMessageField(depth))
+                        .limit(random.nextInt(1, 4))
+                        .toList(),
+                List.of());
+    }
+
+    private Field drawMessageField(int depth) {
+        int id = ++lastId;
+        DrawnType type = switch (random.nextInt(depth == 0 ? 4 : 5)) {
+            case 3 -> drawChoices(Kind.MESSAGE_ENUM);
+            case 4 -> drawMessage(depth - 1);
+            default -> DrawnType.scalar(pick(DrawnProtobuf.SCALARS));
+        };
+        return new Field(id, "f" + id, "f" + id, random.nextInt(4) == 0 ? type.in(Kind.LIST, "") : type);
     }
 
     private DrawnType drawRecord(String recordName, int depth) {
@@ -203,16 +252,14 @@ public final class DrawnLineage {
             case SCALAR -> DrawnType.scalar(pick(DrawnType.SCALARS));
             case RECORD -> drawRecord(pick(RECORD_NAMES), depth - 1);
             case ARRAY -> drawRecord(pick(RECORD_NAMES), depth - 1).in(kind, "");
-            case ENUM, SEALED ->
-                new DrawnType(
-                        kind,
-                        ++lastId,
-                        kind == Kind.ENUM ? "Color" : "Shape",
-                        List.of(drawChoice(kind), drawChoice(kind)),
-                        List.of());
+            case ENUM, SEALED -> drawChoices(kind);
+            case MESSAGE, MESSAGE_ENUM -> drawMessage(1);
             default -> {
-                DrawnType content =
-                        random.nextBoolean() ? drawType(depth - 1) : drawRecord(pick(RECORD_NAMES), depth - 1);
+                DrawnType content = switch (random.nextInt(5)) {
+                    case 0 -> drawMessage(1);
+                    case 1, 2 -> drawType(depth - 1);
+                    default -> drawRecord(pick(RECORD_NAMES), depth - 1);
+                };
                 yield content.isOptional()
                         ? content
                         : content.in(kind, kind == Kind.MAP ? pick(List.of("String", "Long", "DrawnLineage.Key")) : "");
@@ -220,10 +267,19 @@ public final class DrawnLineage {
         };
     }
 
+    private DrawnType drawChoices(Kind kind) {
+        return new DrawnType(
+                kind,
+                ++lastId,
+                kind == Kind.SEALED ? "Shape" : "Color",
+                List.of(drawChoice(kind), drawChoice(kind)),
+                List.of());
+    }
+
     private Field drawChoice(Kind kind) {
         int id = ++lastId;
         return new Field(
-                id, "C" + id, "C" + id, kind == Kind.ENUM ? DrawnType.scalar("") : drawRecord("Member" + id, 0));
+                id, "C" + id, "C" + id, kind == Kind.SEALED ? drawRecord("Member" + id, 0) : DrawnType.scalar(""));
     }
 
     /** Returns null if the change does not apply. Taking back an addition would be a rollback, and so is not drawn. */
@@ -233,7 +289,12 @@ public final class DrawnLineage {
         List<Field> fields = new ArrayList<>(target.fields());
         Field field = fields.isEmpty() ? null : pick(fields);
         boolean isOriginal = field != null && field.id() <= firstNewId;
-        if (target.kind() != Kind.RECORD) {
+        if (target.kind() == Kind.MESSAGE) {
+            return drawMessageChange(last, target, isOriginal ? field : null);
+        } else if (target.kind() == Kind.MESSAGE_ENUM) {
+            fields.add(drawChoice(target.kind()));
+            return last.with("add a Protobuf constant", target.withFields(fields), Stream.of());
+        } else if (target.kind() != Kind.RECORD) {
             boolean isAddition = !isOriginal || fields.size() == 1 || random.nextBoolean();
             boolean unused = isAddition ? fields.add(drawChoice(target.kind())) : fields.remove(field);
             return last.with(isAddition ? "add a choice" : "remove a choice", target.withFields(fields), Stream.of());
@@ -284,7 +345,8 @@ public final class DrawnLineage {
             default -> fields.set(index, new Field(field.id(), newName, newName, field.type()));
         }
         List<String> dropped = new ArrayList<>(target.dropped());
-        dropped.addAll(change.equals("replace") ? List.of(field.wireName()) : List.of());
+        boolean isDeclared = change.equals("replace") || (change.equals("remove") && random.nextInt(4) > 0);
+        dropped.addAll(isDeclared ? List.of(field.wireName()) : List.of());
         Edition next = last.with(
                 change,
                 new DrawnType(Kind.RECORD, target.id(), target.name(), fields, dropped),
@@ -292,6 +354,29 @@ public final class DrawnLineage {
         return change.equals("upcast")
                 ? new Edition(change, next.root(), last.root(), false, next.applyVersion(), next.removed())
                 : next;
+    }
+
+    /** Adds a field if {@code original}, a field of the first release, is null. */
+    private Edition drawMessageChange(Edition last, DrawnType message, Field original) {
+        String change = original == null ? "add" : pick(List.of("add", "add", "remove", "replace", "retype", "rename"));
+        List<Field> fields = new ArrayList<>(message.fields());
+        List<String> reserved = new ArrayList<>(message.dropped());
+        boolean isRemoved = change.matches("remove|replace");
+        if (isRemoved) {
+            fields.remove(original);
+            reserved.add("" + original.id());
+        }
+        if (change.matches("add|replace")) {
+            fields.add(drawMessageField(1));
+        } else if (change.equals("retype")) {
+            DrawnType other = DrawnType.scalar(original.type().name().equals("double") ? "long" : "double");
+            fields.set(fields.indexOf(original), original.withType(other));
+        }
+        String newName = change.equals("rename") ? "Renamed" + message.name() : message.name();
+        return last.with(
+                change + " in Protobuf",
+                new DrawnType(Kind.MESSAGE, message.id(), newName, fields, reserved),
+                isRemoved ? Stream.of(original) : Stream.of());
     }
 
     private DrawnType retype(DrawnType type) {
@@ -320,6 +405,7 @@ public final class DrawnLineage {
                 .replace("COUNT_TYPE", edition.hasCount() ? ", long count" : "")
                 .replace("COUNT_NEXT", edition.hasCount() ? ", count + 1" : "")
                 .replace("COUNT_ZERO", edition.hasCount() ? ", 0" : "")
+                .replace("FIXED", index == RELEASES ? ", int fixed" : "")
                 .replace("APPLY", "" + edition.applyVersion())
                 .replace("SELF", name + index)
                 .replace("ROOT", edition.root().toJava("T"))
@@ -336,10 +422,11 @@ public final class DrawnLineage {
     static ClassLoader compileInto(Path folder, List<DrawnLineage> lineages) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("-proc:none", "-nowarn"));
         for (DrawnLineage lineage : lineages) {
-            for (int index = 0; index < RELEASES; index++) {
+            for (int index = 0; index < lineage.editions.size(); index++) {
                 String source =
                         "import dev.muster.sharding.*; import java.math.*; import java.time.*; import java.util.*;"
-                                + " import " + DrawnLineage.class.getName() + ";\n" + lineage.source(index);
+                                + " import com.google.protobuf.DynamicMessage; import "
+                                + DrawnLineage.class.getPackageName() + ".*;\n" + lineage.source(index);
                 arguments.add(Files.writeString(folder.resolve(lineage.name + index + ".java"), source)
                         .toString());
             }
@@ -353,7 +440,7 @@ public final class DrawnLineage {
     private static Path declareProvider(Path folder, List<DrawnLineage> lineages) throws IOException {
         List<String> conversions = new ArrayList<>();
         for (DrawnLineage lineage : lineages) {
-            for (int index = 0; index < RELEASES; index++) {
+            for (int index = 0; index < lineage.editions.size(); index++) {
                 String holder = lineage.name + index + ".";
                 Edition edition = lineage.editions.get(index);
                 edition.root().conversions(holder + "T").forEach(conversions::add);

@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.build.Seeds;
 import dev.muster.sharding.cluster.release.DrawnLineage.Compiled;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("extended")
 class DrawnReleasesTest {
+    private static final int ALL_SEEDS = 5_000;
     private static final int SEEDS_PER_LINEAGE = 10;
     private static final int LINEAGES_PER_COMPILATION = 25;
 
@@ -31,14 +33,16 @@ class DrawnReleasesTest {
 
     @Test
     void every_acknowledged_value_reaches_every_reader() throws Exception {
-        play(Integer.getInteger("muster.firstSeed", 0), Integer.getInteger("muster.seeds", 120));
+        int seeds = Integer.getInteger("muster.seeds", Seeds.share(ALL_SEEDS, 60));
+
+        play(Integer.getInteger("muster.firstSeed", 0), seeds);
+
+        if (seeds >= ALL_SEEDS) {
+            assertEveryChangeWasCovered();
+        }
     }
 
-    @Test
-    @Tag("chaos")
-    void five_thousand_seeds_cover_every_change() throws Exception {
-        play(0, 5_000);
-
+    private void assertEveryChangeWasCovered() {
         assertThat(counts)
                 .containsKeys(
                         "add",
@@ -52,6 +56,17 @@ class DrawnReleasesTest {
                         "remove a choice",
                         "change the state",
                         "raise applyVersion",
+                        "add in Protobuf",
+                        "remove in Protobuf",
+                        "replace in Protobuf",
+                        "rename in Protobuf",
+                        "refused retype in Protobuf",
+                        "add a Protobuf constant",
+                        DrawnLineage.HOTFIX,
+                        DrawnLineage.FORKING_HOTFIX,
+                        "refused " + DrawnLineage.HOTFIX,
+                        "write that a crash fails",
+                        "stopped entity",
                         "late rollback",
                         "refused release",
                         "refused request",
@@ -83,14 +98,14 @@ class DrawnReleasesTest {
                         Math.min(firstSeed + seeds, from + SEEDS_PER_LINEAGE));
             }
         }
-        assertThat(faults).isEmpty();
+        assertThat(faults).as("after %s", counts).isEmpty();
     }
 
     /** Notes only the first fault of a lineage. */
     private void play(DrawnLineage lineage, ClassLoader loader, int fromSeed, int toSeed) throws Exception {
         List<Compiled> releases = lineage.load(loader);
         for (int seed = fromSeed; seed < toSeed; seed++) {
-            try (DrawnHistory history = new DrawnHistory(lineage.storage, releases, seed, counts)) {
+            try (DrawnHistory history = new DrawnHistory(lineage, releases, seed, counts)) {
                 history.play();
             } catch (AssertionError | RuntimeException fault) {
                 faults.add("\nseed " + seed + ": " + fault + "\n"

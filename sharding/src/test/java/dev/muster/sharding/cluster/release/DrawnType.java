@@ -13,6 +13,7 @@ import java.util.stream.Stream;
  *
  * @param name the Java name of a scalar or of a map's key, or the simple name of a declared type
  * @param fields the components of a record, the members of a sealed type, the constants of an enum, or the content
+ * @param dropped the names that a record declares as dropped, or the numbers that a message reserves
  */
 record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String> dropped) {
     static final List<String> SCALARS = List.of(
@@ -44,7 +45,10 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
         BOX,
         ENUM,
         RECORD,
-        SEALED
+        SEALED,
+        MESSAGE,
+        /** An enum in a Protobuf message. */
+        MESSAGE_ENUM
     }
 
     record Field(int id, String name, String wireName, DrawnType type) {
@@ -123,7 +127,7 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
             case ARRAY -> content().toJava(prefix) + "[]";
             case MAP -> "Map<" + name + ", " + content().toJava(prefix) + ">";
             case BOX -> "DrawnLineage.Box<" + content().toJava(prefix) + ">";
-            case ENUM, RECORD, SEALED -> prefix + id + "." + name;
+            case ENUM, RECORD, SEALED, MESSAGE, MESSAGE_ENUM -> prefix + id + "." + name;
         };
     }
 
@@ -133,7 +137,7 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
         parts().filter(part -> part.kind == Kind.SEALED)
                 .forEach(parent ->
                         parent.fields.forEach(member -> parents.put(member.type().id, parent.toJava(prefix))));
-        return parts().filter(part -> part.id != 0)
+        return parts().filter(part -> part.id != 0 && part.kind != Kind.MESSAGE_ENUM)
                 .distinct()
                 .map(part ->
                         "interface " + prefix + part.id + " { " + part.declare(prefix, parents.get(part.id)) + " }\n")
@@ -151,6 +155,7 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
         String drop = dropped.isEmpty() ? "" : "@Wire(dropped = {\"" + String.join("\", \"", dropped) + "\"}) ";
         return switch (kind) {
             case ENUM -> "enum " + name + " { " + body + " }";
+            case MESSAGE -> declareMessage(prefix);
             case SEALED -> "sealed interface " + name + " permits " + body + " {}";
             default -> {
                 String supertypes = parent == null ? "" : " implements " + parent;
@@ -163,6 +168,18 @@ record DrawnType(Kind kind, int id, String name, List<Field> fields, List<String
                 yield drop + "record " + name + "(" + body + ")" + supertypes + " {}";
             }
         };
+    }
+
+    private String declareMessage(String prefix) {
+        return """
+    public final class SELF extends DrawnMessage { // FIELDS
+        private static final SELF EMPTY = new SELF(emptyOf("SCHEMA"));
+        SELF(DynamicMessage content) { super(content); }
+        public static SELF getDefaultInstance() { return EMPTY; }
+        protected DrawnMessage wrap(DynamicMessage content) { return new SELF(content); }
+    }""".replace("SELF", name)
+                .replace("FIELDS", join(", ", field -> field.type().toJava(prefix) + " " + field.name()))
+                .replace("SCHEMA", DrawnProtobuf.schemaOf(this, prefix));
     }
 
     private String declareProperties(String prefix) {

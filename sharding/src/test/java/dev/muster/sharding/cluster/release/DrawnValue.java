@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.release;
 
+import com.google.protobuf.Message;
 import dev.muster.sharding.cluster.release.DrawnType.Field;
 import dev.muster.sharding.cluster.release.DrawnType.Kind;
 import java.lang.reflect.Array;
@@ -56,7 +57,7 @@ record DrawnValue(ClassLoader loader, String prefix) {
                 List<String> samples = SAMPLES.getOrDefault(type.boxed().name(), List.of("0", "7"));
                 return new Leaf(samples.get(random.nextInt(samples.size())), type.isPrimitive());
             }
-            case ENUM -> {
+            case ENUM, MESSAGE_ENUM -> {
                 return new Leaf(
                         type.fields().get(random.nextInt(type.fields().size())).name(), false);
             }
@@ -67,7 +68,7 @@ record DrawnValue(ClassLoader loader, String prefix) {
                 return draw(
                         type.fields().get(random.nextInt(type.fields().size())).type(), random);
             }
-            case RECORD ->
+            case RECORD, MESSAGE ->
                 type.fields()
                         .forEach(field -> parts.put(
                                 "" + field.id(),
@@ -122,11 +123,12 @@ record DrawnValue(ClassLoader loader, String prefix) {
                         .orElseThrow();
             case SEALED -> toObject(memberOf(type, member -> member.id() == ((Parts) value).recordId()), value);
             case RECORD -> construct(type, (Parts) value);
+            case MESSAGE -> toMessage(type, (Parts) value);
             default -> toContainer(type, (Parts) value);
         };
     }
 
-    private static Object toScalar(DrawnType type, String text) {
+    static Object toScalar(DrawnType type, String text) {
         return switch (type.boxed().name()) {
             case "Integer" -> Integer.valueOf(text);
             case "Long" -> Long.valueOf(text);
@@ -150,6 +152,16 @@ record DrawnValue(ClassLoader loader, String prefix) {
                     .newInstance(type.fields().stream()
                             .map(field -> toObject(field.type(), parts.byKey().get("" + field.id())))
                             .toArray());
+        } catch (ReflectiveOperationException failure) {
+            throw new IllegalStateException(failure);
+        }
+    }
+
+    private Object toMessage(DrawnType type, Parts parts) {
+        try {
+            DrawnMessage empty =
+                    (DrawnMessage) classOf(type).getMethod("getDefaultInstance").invoke(null);
+            return empty.wrap(DrawnProtobuf.toMessage(type, empty.getDescriptorForType(), parts));
         } catch (ReflectiveOperationException failure) {
             throw new IllegalStateException(failure);
         }
@@ -188,6 +200,9 @@ record DrawnValue(ClassLoader loader, String prefix) {
                 Object content = fromObject(type.content(), ((Optional<?>) object).orElse(null));
                 return content instanceof Parts plain ? new Parts(plain.recordId(), plain.byKey(), true) : content;
             }
+            case MESSAGE -> {
+                return DrawnProtobuf.fromMessage(type, (Message) object);
+            }
             case SEALED -> {
                 return fromObject(memberOf(type, member -> classOf(member).isInstance(object)), object);
             }
@@ -205,7 +220,7 @@ record DrawnValue(ClassLoader loader, String prefix) {
         return new Parts(type.id(), parts, false);
     }
 
-    private static String textOf(Object scalar) {
+    static String textOf(Object scalar) {
         if (scalar instanceof byte[] bytes) {
             return "" + (bytes.length - 1);
         }
