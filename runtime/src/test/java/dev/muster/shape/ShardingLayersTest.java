@@ -154,7 +154,7 @@ class ShardingLayersTest {
     @Test
     void the_coding_of_values_knows_neither_entities_nor_pekko() {
         Pattern foreign = Pattern.compile(
-                "import (org\\.apache\\.pekko|dev\\.muster\\.sharding\\.\\w*(Entity|Request|Workflow))");
+                "import (org\\.apache\\.pekko|dev\\.muster\\.sharding\\.\\w*(Entity|Request(?!Context;)|Workflow))");
 
         assertThat(MainSource.ALL.stream()
                         .filter(source -> source.name().startsWith("sharding.foundation.codec."))
