@@ -163,7 +163,12 @@ interface StoreBackedValues extends Values {
         @Override
         public void remove(T value) {
             byte[] bytes = encodeElement(value);
-            findEqual(value).forEach(this::removeEncoded);
+            // A constructor may complete an element that an earlier release has stored.
+            if (DerivedElements.hasSeveralEncodings(element)
+                    || (DerivedElements.isDerived(element) && !currentSet().contains(bytes))) {
+                DerivedElements.findStoredEncodings(value, element, currentSet()::forEach)
+                        .forEach(this::removeEncoded);
+            }
             removeEncoded(bytes);
         }
 

@@ -1,6 +1,5 @@
 package dev.muster.sharding;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.Internal;
 import dev.muster.sharding.bridge.TypeProtocols;
 import java.io.IOException;
@@ -12,7 +11,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
-import org.slf4j.Logger;
 
 /**
  * The serialization allow-list of a set of entity types: every request, reply, event and state that they may send or
@@ -22,7 +20,6 @@ import org.slf4j.Logger;
  * {@link #requireRollout}. Instances are immutable.
  */
 public final class ProtocolTable {
-    private static final Logger LOG = OneLineLogger.of(ProtocolTable.class);
     private static final int HASH_BYTES = 8;
 
     private final TypeProtocols types;

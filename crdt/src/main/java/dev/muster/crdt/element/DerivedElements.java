@@ -33,6 +33,10 @@ public final class DerivedElements {
         return (Element<T>) CACHE.get(type);
     }
 
+    public static boolean isDerived(Element<?> element) {
+        return element.decode() instanceof DerivedDecoder<?>;
+    }
+
     /**
      * Returns whether equal values can have different stored encodings, because their class has its own equality, or has
      * dropped a component.

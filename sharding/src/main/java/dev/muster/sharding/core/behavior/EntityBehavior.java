@@ -10,6 +10,7 @@ import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
+import dev.muster.sharding.foundation.codec.StateMemento;
 import dev.muster.sharding.foundation.codec.WireNames;
 import dev.muster.sharding.foundation.protocol.UpcastRegistry;
 import dev.muster.sharding.foundation.request.ActivationTell;
@@ -78,7 +79,8 @@ public final class EntityBehavior {
     private @Nullable FeatureSource features;
     private long handlerCount;
     private boolean isEvaluatingQuery;
-    private boolean appliesInPlace;
+    private boolean hasAppliedInPlace;
+    private boolean hasReturnedArgument;
 
     /** Null if the state cannot be changed in place. */
     private @Nullable StateGuard stateGuard;
@@ -300,9 +302,9 @@ public final class EntityBehavior {
         }
     }
 
-    /** Returns whether {@code apply} has ever returned its argument, as it does when it changes the state in place. */
+    /** Returns whether {@code apply} has changed the state in place, or may have done so for the latest event. */
     public boolean appliesInPlace() {
-        return appliesInPlace;
+        return hasAppliedInPlace || hasReturnedArgument;
     }
 
     /** Replaces the current state with a stored state or snapshot during recovery. */
@@ -903,12 +905,16 @@ public final class EntityBehavior {
             throw new IllegalStateException(
                     handlers.typeName() + " has no state because it is not a persistent entity");
         }
+        // An apply that ignores an event returns its argument too, so only a change is proof.
+        StateMemento memento =
+                hasReturnedArgument && !hasAppliedInPlace && stateGuard != null ? StateMemento.of(before) : null;
         Object after = applyEvent.apply(before, event);
         if (after == null) {
             throw new IllegalStateException("apply of " + handlers.typeName() + " must not return null, did for "
                     + event.getClass().getSimpleName());
         }
-        appliesInPlace |= after == before;
+        hasAppliedInPlace |= memento != null && memento.hasChanged();
+        hasReturnedArgument = after == before;
         return after;
     }
 

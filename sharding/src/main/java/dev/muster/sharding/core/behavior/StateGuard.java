@@ -35,7 +35,8 @@ public final class StateGuard {
         if (memento == null || !memento.hasChanged()) {
             memento = null;
         } else if (effect instanceof Effect.Reply<?> reply) {
-            return new Effect.Reply<>(copyReply(request, reply.value()));
+            Object copy = copyReply(request, reply.value());
+            return copy == null ? effect : new Effect.Reply<>(copy);
         } else if (effect instanceof Effect.Write<?, ?> write) {
             return detachEvents(write);
         }

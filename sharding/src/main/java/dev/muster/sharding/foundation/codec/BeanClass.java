@@ -19,9 +19,11 @@ import java.time.Year;
 import java.time.YearMonth;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.time.temporal.Temporal;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -150,7 +152,7 @@ public final class BeanClass implements RecordLikeClass {
         return isInitial(owner, index, BeanValues::hasSameContent);
     }
 
-    /** Compares two new instances that are created in different milliseconds, and dates with the calendar. */
+    /** Compares two new instances that are created at different times, and dates with the calendar. */
     public boolean hasChangingInitialValue(String wireName) {
         int index = components.stream().map(WireNames::nameOf).toList().indexOf(wireName);
         if (index < 0 || !hasDefault(index) || creator.getParameterCount() > 0) {
@@ -158,7 +160,10 @@ public final class BeanClass implements RecordLikeClass {
         }
         try {
             Object first = readInitial(index);
-            LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
+            boolean mayCountSeconds = first instanceof Temporal
+                    || first instanceof Date
+                    || (first instanceof Number number && number.longValue() > Integer.MAX_VALUE / 2);
+            LockSupport.parkNanos(Duration.ofMillis(mayCountSeconds ? 1002 : 2).toNanos());
             ZoneId zone = ZoneId.systemDefault();
             return !BeanValues.hasSameContent(first, readInitial(index))
                     || Stream.of(zone, ZoneOffset.UTC)

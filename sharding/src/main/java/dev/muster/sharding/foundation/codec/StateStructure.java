@@ -1,20 +1,27 @@
 package dev.muster.sharding.foundation.codec;
 
+import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.foundation.codec.ObjectLayout.Kind;
 import dev.muster.sharding.foundation.codec.ObjectLayout.Link;
+import java.lang.reflect.Array;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,12 +93,45 @@ public final class StateStructure {
             checkComparator(map.comparator(), map.keySet(), place, isInPlace);
         } else if (value instanceof SortedSet<?> set) {
             checkComparator(set.comparator(), set, place, isInPlace);
+        } else if (isInPlace && !isMessage && via != null && hasOwnBehavior(value, place, via)) {
+            addFinding(
+                    via,
+                    "has the class " + value.getClass().getName()
+                            + ", which is not stored, and would treat later entries"
+                            + " differently after a restart. Let a constructor or a setter copy the entries into that class");
         }
         if (value instanceof Optional<?> optional) {
             visit(optional.orElse(null), place, isInPlace, depth + 1);
         } else if (via == null || via.hasMutableElements()) {
             visitElements(value, via, isInPlace, depth + 1);
         }
+    }
+
+    /** Returns whether a collection orders, evicts or merges entries unlike the one that the decoder creates. */
+    private static boolean hasOwnBehavior(Object value, Place place, Link via) {
+        return value instanceof EnumMap<?, ?>
+                || value instanceof EnumSet<?>
+                || value instanceof PriorityQueue<?>
+                || (value instanceof LinkedHashMap<?, ?> && overridesEviction(value.getClass()))
+                || (value instanceof HashSet<?>
+                        && !place.isElement()
+                        && via.field().getType() == Collection.class);
+    }
+
+    private static boolean overridesEviction(Class<?> type) {
+        return type != LinkedHashMap.class
+                && Arrays.stream(type.getDeclaredMethods())
+                        .anyMatch(method -> method.getName().equals("removeEldestEntry"));
+    }
+
+    private static boolean isSorted(Class<?> type) {
+        return SortedSet.class.isAssignableFrom(type) || SortedMap.class.isAssignableFrom(type);
+    }
+
+    private static boolean hasSortedContents(Link via) {
+        JavaType type = WireCodec.typeFactory().constructType(via.field().getGenericType());
+        return Stream.iterate(type.getContentType(), Objects::nonNull, JavaType::getContentType)
+                .anyMatch(content -> isSorted(content.getRawClass()));
     }
 
     private void visitElements(Object value, @Nullable Link via, boolean isInPlace, int depth) {
@@ -108,7 +148,9 @@ public final class StateStructure {
 
     /** Records a visit, and reports a second one if the object's identity can matter. */
     private boolean isRepeated(Object value, Kind kind, Place place, boolean isInPlace) {
-        if (kind == Kind.IMMUTABLE || (kind == Kind.CONTAINER && !isInPlace)) {
+        if (kind == Kind.IMMUTABLE
+                || (kind == Kind.CONTAINER && !isInPlace)
+                || (value.getClass().isArray() && Array.getLength(value) == 0)) {
             return false;
         }
         if (visited == null) {
@@ -144,8 +186,9 @@ public final class StateStructure {
     /** A plain set or map keeps the order, which is enough if it is only read. But a comparator of text affects lookups. */
     private void checkComparator(@Nullable Comparator<?> comparator, Set<?> keys, Place place, boolean isInPlace) {
         Link via = place.link();
-        Class<?> declared = via == null ? SortedSet.class : via.field().getType();
-        boolean losesOrder = SortedSet.class.isAssignableFrom(declared) || SortedMap.class.isAssignableFrom(declared);
+        boolean isContent = via != null && (place.isElement() || via.field().getType() == Optional.class);
+        boolean losesOrder = via == null
+                || (isContent ? hasSortedContents(via) : isSorted(via.field().getType()));
         if (comparator == null || comparator.equals(Comparator.naturalOrder())) {
             if (isInPlace && !isMessage && !losesOrder && !place.isElement()) {
                 addFinding(

@@ -1,7 +1,9 @@
 package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.annotation.JacksonAnnotationsInside;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
@@ -142,6 +144,11 @@ final class UnusedAnnotations {
     }
 
     private void inspect(AnnotatedElement element, String place) {
+        if (isIgnored(element)
+                || Stream.of(type.getDeclaredFields())
+                        .anyMatch(field -> field.getName().equals(place) && isIgnored(field))) {
+            return;
+        }
         for (Annotation annotation : element.getDeclaredAnnotations()) {
             Class<?> kind = annotation.annotationType();
             if ((direction == JsonDirection.REPLY ? ONLY_FOR_READING : ONLY_FOR_WRITING)
@@ -159,12 +166,26 @@ final class UnusedAnnotations {
         }
     }
 
+    private static boolean isIgnored(AnnotatedElement element) {
+        JsonIgnore ignore = element.getDeclaredAnnotation(JsonIgnore.class);
+        return ignore != null && ignore.value();
+    }
+
     /** Returns the attribute that has no effect, or an empty text if the whole annotation has none. */
     private Optional<String> findUnusedPart(Annotation annotation, String place) {
         boolean isBean = BeanClass.isBean(type);
         boolean isRead = direction == JsonDirection.REQUEST;
         if (annotation instanceof JsonProperty property && !isBean && !isWireName(property.value(), place)) {
             return Optional.of("(\"" + property.value() + "\")");
+        } else if (!isRead
+                && annotation instanceof JsonProperty
+                && type.isRecord()
+                && findComponent(place).isEmpty()) {
+            return Optional.of("");
+        } else if (annotation instanceof JsonInclude include
+                && include.value() == JsonInclude.Include.ALWAYS
+                && include.content() == JsonInclude.Include.ALWAYS) {
+            return Optional.empty();
         } else if (isRead && annotation instanceof JsonProperty property && property.required() && !isRequired(place)) {
             return Optional.of("(required)");
         } else if (isRead && annotation instanceof JsonIgnoreProperties ignorals && ignorals.ignoreUnknown()) {

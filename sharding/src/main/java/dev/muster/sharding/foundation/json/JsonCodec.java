@@ -87,7 +87,7 @@ public final class JsonCodec {
         return Objects.requireNonNull(EXAMPLES.get(text.type().getSimpleName()));
     }
 
-    /** @throws IllegalArgumentException if the type has an annotation of Jackson that Muster does not apply */
+    /** Throws {@link IllegalArgumentException} if the type has an annotation of Jackson that Muster does not apply. */
     public ValueShape shape(JsonDirection direction) {
         return shapes.computeIfAbsent(direction, first -> ExposedShapes.of(stored, direction));
     }

@@ -4,6 +4,7 @@ import dev.muster.membership.wire.Pure;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -60,13 +61,13 @@ public record ComponentHistory(
             EntitySchema reader, Writers writers, Set<String> recorded, Set<UnreadComponent> newerFields) {
         Set<UnreadComponent> nullable = new HashSet<>();
         Set<UnreadComponent> removed = findUnread(writers.former(), reader, nullable);
-        SortedSet<UnreadComponent> newer = new TreeSet<>(findUnread(writers.joined(), reader, nullable));
+        NavigableSet<UnreadComponent> newer = new TreeSet<>(findUnread(writers.joined(), reader, nullable));
         newer.removeAll(removed);
         newer.addAll(findUnread(List.of(writers.current()), reader, nullable));
         removed.addAll(findUnread(writers.withdrawn(), reader, nullable));
-        removed.stream()
+        newer.addAll(removed.stream()
                 .filter(component -> recorded.contains(component.name()))
-                .forEach(newer::add);
+                .toList());
 
         removed.addAll(newer);
         newer.removeIf(reader::declaresDropOf);
