@@ -35,6 +35,13 @@ class SharedValuesTest {
             dropped = {"account", "isAudited"})
     record Dropping(int limit) {}
 
+    @Wire("Config")
+    record Completing(int limit, String account) {
+        Completing {
+            account = account == null ? "main" : account;
+        }
+    }
+
     record Callback(URI address) {}
 
     record Login(String name) {
@@ -77,6 +84,17 @@ class SharedValuesTest {
             assertThat(next.get()).contains(value);
             assertThat(node.cells().get("edited", Dropping.class).get()).contains(new Dropping(5));
         }
+    }
+
+    @Test
+    void an_element_that_a_constructor_completes_can_be_removed() {
+        node.sets().get("completed", Element.of(Old.class)).add(new Old(5));
+        var next = node.sets().get("completed", Element.of(Completing.class));
+        assertThat(next.values()).containsExactly(new Completing(5, "main"));
+
+        next.remove(new Completing(5, "main"));
+
+        assertThat(next.values()).isEmpty();
     }
 
     @Test

@@ -348,7 +348,7 @@ class PipeOutcomesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_keyed_request_gets_the_result_of_its_only_call_after_an_outage(boolean otherWriteFailsFirst) {
-        CompletionStage<String> reply = job.once("key").ask(new Job.CallAndReply(), ofSeconds(120));
+        CompletionStage<String> reply = job.once("key").ask(new Job.CallAndReply(), Duration.ofMinutes(2));
         app.advance(Duration.ofMillis(100));
         app.cluster().store().setDown(true);
         if (otherWriteFailsFirst) {
@@ -386,7 +386,7 @@ class PipeOutcomesTest {
 
     @Test
     void a_result_whose_failed_write_was_stored_takes_effect_once_and_its_key_keeps_the_reply() {
-        job.once("key").ask(new Job.CallAndReply(), ofSeconds(60)).toCompletableFuture();
+        var unused = job.once("key").ask(new Job.CallAndReply(), Duration.ofMinutes(1));
         app.advance(Duration.ofMillis(100));
 
         loseResponseOf(() -> calls.get(0).complete("paid"));

@@ -87,7 +87,7 @@ class RelayedTellsTest {
     }
 
     /** Keeps its state in a field, so its handler must not run again. */
-    private final class Counter extends Entity<Counter> {
+    private static final class Counter extends Entity<Counter> {
         private int count;
 
         Counter() {

@@ -93,6 +93,10 @@ public class Turn {
         return WaitingRequests.idOf("local " + System.identityHashCode(input));
     }
 
+    protected static long waitIdOfTimer(Object timer) {
+        return WaitingRequests.asScheduled(waitIdOfIdentity(timer));
+    }
+
     /** Returns the {@link #waitId} that a request would have as a tell. */
     protected final OptionalLong waitIdOfTell(Object request) {
         return OptionalLong.of(ErasureOrder.idOfRequest(request, instance));

@@ -8,7 +8,6 @@ import dev.muster.sharding.core.behavior.BehaviorOutput.Pipe;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Repeat;
 import dev.muster.sharding.core.behavior.BehaviorOutput.Schedule;
 import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.delivery.WaitingRequests;
 import dev.muster.sharding.core.entity.EntityFeature;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
@@ -345,9 +344,7 @@ public final class PipesAndTimers implements EntityFeature {
 
             @Override
             protected OptionalLong waitId() {
-                return timer.period() == null
-                        ? OptionalLong.of(WaitingRequests.asScheduled(waitIdOfIdentity(timer)))
-                        : OptionalLong.empty();
+                return timer.period() == null ? OptionalLong.of(waitIdOfTimer(timer)) : OptionalLong.empty();
             }
 
             @Override

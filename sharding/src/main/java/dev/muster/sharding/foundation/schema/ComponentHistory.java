@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  * @param newerInReplies the same for replies
  * @param newerFields the same for the fields and constants of Protobuf messages, wherever they are
  * @param nullable the components in which an empty value differs from a missing one
+ * @param insideNewer the names of the components that the values of the newer ones can contain
  */
 @Pure
 public record ComponentHistory(
@@ -27,9 +28,10 @@ public record ComponentHistory(
         SortedSet<UnreadComponent> newerInReplies,
         Set<UnreadComponent> newerFields,
         Set<UnreadComponent> removed,
-        Set<UnreadComponent> nullable) {
+        Set<UnreadComponent> nullable,
+        Set<String> insideNewer) {
     public static final ComponentHistory EMPTY =
-            new ComponentHistory(new TreeSet<>(), new TreeSet<>(), Set.of(), Set.of(), Set.of());
+            new ComponentHistory(new TreeSet<>(), new TreeSet<>(), Set.of(), Set.of(), Set.of(), Set.of());
 
     /** The store keeps no schema of a withdrawn release's replies, so their components are recorded in full. */
     private static final String REPLY_MARK = "reply:";
@@ -40,6 +42,7 @@ public record ComponentHistory(
         newerFields = Collections.unmodifiableSortedSet(new TreeSet<>(newerFields));
         removed = Set.copyOf(removed);
         nullable = Set.copyOf(nullable);
+        insideNewer = Set.copyOf(insideNewer);
     }
 
     /**
@@ -72,13 +75,17 @@ public record ComponentHistory(
         removed.addAll(newer);
         newer.removeIf(reader::declaresDropOf);
         removed.removeAll(newer);
+        Set<String> inside = new HashSet<>();
+        Stream.of(writers.former(), List.of(writers.current()), writers.withdrawn(), writers.joined())
+                .flatMap(List::stream)
+                .forEach(writer -> newer.forEach(component -> inside.addAll(writer.findNamesInside(component.name()))));
         return new ComponentHistory(
-                newer, findNewerInReplies(reader, writers, recorded, nullable), newerFields, removed, nullable);
+                newer, findNewerInReplies(reader, writers, recorded, nullable), newerFields, removed, nullable, inside);
     }
 
     /** Returns what the store has to keep at the end of a rollout, so that later releases find the same newer components. */
     public SortedSet<String> toRecord() {
-        SortedSet<String> record = new TreeSet<>();
+        SortedSet<String> record = new TreeSet<>(insideNewer);
         newer.forEach(component -> record.add(component.name()));
         newerInReplies.forEach(component -> record.add(
                 REPLY_MARK + component.storedName() + ":" + component.recordName() + ":" + component.name()));

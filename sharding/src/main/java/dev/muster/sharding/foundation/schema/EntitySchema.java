@@ -332,6 +332,20 @@ public final class EntitySchema {
                 .toList();
     }
 
+    /** Returns the names of the components that the values of any component with the given name can contain. */
+    Set<String> findNamesInside(String componentName) {
+        SortedSet<String> reachable = new TreeSet<>();
+        Stream.concat(
+                        Stream.concat(events.values().stream(), legacyEvents.values().stream()),
+                        recordVariants.values().stream().flatMap(List::stream))
+                .flatMap(components -> Stream.ofNullable(components.get(componentName)))
+                .forEach(type -> collectReachableTypes(type, reachable));
+        return reachable.stream()
+                .flatMap(name -> recordVariants(name).stream())
+                .flatMap(components -> components.keySet().stream())
+                .collect(Collectors.toSet());
+    }
+
     private boolean describesStoredData(String subject, SortedSet<String> reachable) {
         int space = subject.indexOf(' ');
         return switch (subject.substring(0, Math.max(0, space))) {

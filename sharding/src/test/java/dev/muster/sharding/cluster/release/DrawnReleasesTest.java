@@ -42,6 +42,11 @@ class DrawnReleasesTest {
         }
     }
 
+    @Test
+    void a_component_inside_one_that_a_rollback_lacks_stays_needed() throws Exception {
+        play(2951, 1);
+    }
+
     private void assertEveryChangeWasCovered() {
         assertThat(counts)
                 .containsKeys(

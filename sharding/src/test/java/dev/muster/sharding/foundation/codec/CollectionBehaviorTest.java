@@ -104,6 +104,6 @@ class CollectionBehaviorTest {
 
     private static Optional<String> findLoss(Object state) {
         TypeCodec codec = TypeCodec.of(state.getClass());
-        return StateStructure.of(state, false).findLoss(() -> codec.decode(codec.encode(state)));
+        return StateStructure.of(state, false).findLoss(() -> codec.decode(codec.encodeReadable(state)));
     }
 }

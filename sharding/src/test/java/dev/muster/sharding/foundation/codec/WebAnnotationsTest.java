@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -21,6 +23,7 @@ import dev.muster.sharding.foundation.json.JsonCodec;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
@@ -145,6 +148,24 @@ class WebAnnotationsTest {
         assertThat(UnusedAnnotations.find(Renamed.class, JsonDirection.REPLY))
                 .containsExactly("@JsonNaming on Renamed", "@JsonProperty(\"full_name\") on name");
         assertThat(UnusedAnnotations.find(Team.class, JsonDirection.REPLY)).isEmpty();
+    }
+
+    @Test
+    void only_annotations_that_would_change_the_json_are_refused() {
+        @JsonInclude(JsonInclude.Include.ALWAYS)
+        record Member(
+                String name,
+                @JsonIgnore @JsonFormat(pattern = "yyyy") LocalDate born) {}
+        record Invoice(long net, long tax) {
+            @JsonProperty("total")
+            public long total() {
+                return net + tax;
+            }
+        }
+
+        assertThat(UnusedAnnotations.find(Member.class, JsonDirection.REPLY)).isEmpty();
+        assertThat(UnusedAnnotations.find(Invoice.class, JsonDirection.REPLY))
+                .containsExactly("@JsonProperty on total");
     }
 
     @Test
