@@ -163,7 +163,7 @@ interface StoreBackedValues extends Values {
         @Override
         public void remove(T value) {
             byte[] bytes = encodeElement(value);
-            // A constructor may complete an element that an earlier release has stored.
+            // An element from an earlier release has other bytes if a constructor now fills in a new component.
             if (DerivedElements.hasSeveralEncodings(element)
                     || (DerivedElements.isDerived(element) && !currentSet().contains(bytes))) {
                 DerivedElements.findStoredEncodings(value, element, currentSet()::forEach)

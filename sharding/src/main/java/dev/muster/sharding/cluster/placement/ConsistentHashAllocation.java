@@ -206,7 +206,7 @@ public final class ConsistentHashAllocation extends ShardCoordinator.AbstractSha
      * again in the meantime.
      *
      * <p>Balancing pauses while a host without the store has not been evacuated. It then continues without that host.
-     * It also pauses while only some hosts can read a shard, because it would move such shards back and forth.
+     * It also pauses while a shard has data that only a newer release can read, which it would move back to an old host.
      */
     @Override
     public Future<Set<String>> rebalance(

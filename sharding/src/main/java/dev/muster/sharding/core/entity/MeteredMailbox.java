@@ -171,8 +171,9 @@ public abstract class MeteredMailbox extends MailboxRunner {
     }
 
     /**
-     * Returns whether this entity, whose own tells are blocked, may send a tell to a receiver without room because that
-     * holds no more than it does. Every cycle of full entities has one that may, so it drains unless its tells multiply.
+     * Returns whether this blocked entity may send a tell although the receiver has no room. It may if the receiver's
+     * queue is no larger than its own. In any cycle of full entities, that holds for at least one, so the cycle drains
+     * unless its tells multiply.
      * Thread safe; may be stale.
      *
      * <p>An entity may do so to itself only for a tell that it has sent itself, which leaves room to finish the work that
