@@ -3,7 +3,6 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import java.time.Duration;
 import java.util.List;
@@ -116,6 +115,8 @@ class AsksOfRepeatedHandlersTest {
 
         record Start(Input input) implements Request<Shop, Void> {}
 
+        record StartTwice(Input input) implements Request<Shop, Void> {}
+
         record SendJam() implements Request<Shop, Void> {}
 
         record Jam() implements Request<Shop, Void> {}
@@ -162,6 +163,16 @@ class AsksOfRepeatedHandlersTest {
                 return persist(new Opened()).thenReply(sum -> receipt);
             });
             on(Start.class, start -> start(start.input()));
+            on(StartTwice.class, start -> {
+                if (start.input() == Input.OUTBOX_MESSAGE) {
+                    return persist(new Opened())
+                            .thenSend(self(), new Sell())
+                            .thenSend(self(), new Sell())
+                            .thenDone();
+                }
+                var unused = start(start.input());
+                return start(start.input());
+            });
             on(
                     SendClose.class,
                     send -> persist(new Opened())
@@ -336,19 +347,52 @@ class AsksOfRepeatedHandlersTest {
         assertThat(app.state(Shop.class, "s")).isEqualTo(1 + 2);
     }
 
-    @Test
-    void a_tell_that_has_sent_an_ask_is_dropped_if_a_move_cannot_wait_for_the_rollout() {
+    @ParameterizedTest
+    @EnumSource(names = {"TELL", "PIPE_RESULT", "REMINDER", "OUTBOX_MESSAGE"})
+    void the_next_owner_gets_the_reply_of_the_first_run(Input input) {
         setRollout(true);
-        shop.tell(new Shop.Sell());
-        app.advance(Duration.ofSeconds(1));
+        shop.await(new Shop.Start(input));
+        app.advance(Duration.ofSeconds(2));
 
+        move();
         move();
         setRollout(false);
         app.advance(LONG);
 
         assertThat(rings).isOne();
-        EntityGateway gateway = app.cluster().testNode().gateway("Shop");
-        assertThat(gateway.counters().undeliveredRequests.sum()).isOne();
+        assertThat(app.state(Shop.class, "s")).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"TELL", "PIPE_RESULT", "OUTBOX_MESSAGE"})
+    void equal_inputs_that_move_each_get_a_reply_of_their_own(Input input) {
+        setRollout(true);
+        var unused = shop.ask(new Shop.StartTwice(input));
+        app.advance(Duration.ofSeconds(2));
+
+        move();
+        setRollout(false);
+        app.advance(LONG);
+        shop.await(new Shop.Start(input));
+        app.advance(LONG);
+
+        assertThat(rings).isEqualTo(3);
+        assertThat(app.state(Shop.class, "s")).isEqualTo(1 + 2 + 3);
+    }
+
+    @Test
+    void a_reminder_whose_ask_has_changed_after_a_move_fails_once_and_then_starts_afresh() {
+        changesAsk = true;
+        setRollout(true);
+        shop.await(new Shop.Start(Input.REMINDER));
+        app.advance(Duration.ofSeconds(2));
+
+        move();
+        setRollout(false);
+        app.advance(LONG);
+
+        assertThat(app.trace()).contains("with other contents");
+        assertThat(app.state(Shop.class, "s")).isEqualTo(2);
     }
 
     @Test

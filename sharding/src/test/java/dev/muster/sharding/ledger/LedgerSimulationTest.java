@@ -111,9 +111,10 @@ class LedgerSimulationTest {
                 .isEmpty();
     }
 
-    @Test
-    void an_outage_that_ends_after_the_last_attempt_exhausts_the_stop_budget() {
-        assertThat(runMuted(1865, Profile.FULL, new EnumMap<>(RarePath.class), null))
+    @ParameterizedTest
+    @ValueSource(ints = {1865, 4969})
+    void an_outage_can_exhaust_the_stop_budget_of_the_last_node_after_it_has_ended(int seed) {
+        assertThat(runMuted(seed, Profile.FULL, new EnumMap<>(RarePath.class), null))
                 .isEmpty();
     }
 

@@ -180,10 +180,20 @@ final class Oracle {
                             || isAnyUnderWay(endNanos, endNanos, RarePath.LONG_PASSIVATION)
                             || (hasNoSuccessor
                                     && (isAnyUnderWay(endNanos - STORE_RETRY_NANOS, endNanos, RarePath.STORE_OUTAGE)
-                                            || isAnyUnderWay(endNanos, endNanos, RarePath.ENDLESS_LOOP))),
+                                            || isAnyUnderWay(endNanos, endNanos, RarePath.ENDLESS_LOOP)
+                                            || isPipeDelayedByOutage(node, endNanos))),
                     "A leave used up its budget without a cause",
                     node);
         }
+    }
+
+    /** Returns whether a slow pipe is still running on a leaving node, because the store has kept its tell waiting. */
+    private boolean isPipeDelayedByOutage(RoutedNode node, long atNanos) {
+        return ledger.entries().stream()
+                .filter(pipe -> pipe.mode == Mode.LONG_PIPE_RESULT && pipe.origin.node() == node)
+                .filter(pipe -> pipe.sentNanos <= atNanos && pipe.handledNanos >= atNanos)
+                .anyMatch(pipe ->
+                        isAnyUnderWay(pipe.sentNanos - STORE_RETRY_NANOS, pipe.sentNanos, RarePath.STORE_OUTAGE));
     }
 
     private boolean isAnyUnderWay(long fromNanos, long toNanos, RarePath... kinds) {

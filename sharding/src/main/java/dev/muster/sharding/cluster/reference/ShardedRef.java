@@ -11,7 +11,6 @@ import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.EntityBehavior;
 import dev.muster.sharding.core.behavior.OutboxTarget;
@@ -397,14 +396,13 @@ public final class ShardedRef<E extends Entity<E>>
             return failBeforeSending(unserializable, activity);
         }
         EntityBehavior handler = key == null && purpose.equals(Purpose.CALL) ? Activation.runningHandler() : null;
-        SentAsks.Ask ofHandler = handler == null
-                ? null
-                : new SentAsks.Ask(new EntityName(type.typeName(), id), request.getClass(), payload);
-        SentAsks.Result earlier = handler == null || ofHandler == null
+        SentAsks.Ask ofHandler =
+                handler == null ? null : new SentAsks.Ask(type.protocol(), id, request.getClass(), payload);
+        CompletableFuture<?> earlier = handler == null || ofHandler == null
                 ? null
                 : handler.sideEffects().takeEarlierOutcome(ofHandler);
-        if (earlier instanceof EarlyAsk sent) {
-            return reuseOutcome(sent.pending(), activity);
+        if (earlier != null) {
+            return reuseOutcome(earlier, activity);
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
@@ -437,27 +435,12 @@ public final class ShardedRef<E extends Entity<E>>
         return (CompletionStage<R>) earlier;
     }
 
-    private record EarlyAsk(PendingAsk<?> pending) implements SentAsks.Result {
-        @Override
-        public boolean hadNoEffect() {
-            return pending.isCompletedExceptionally()
-                    && pending.handle((reply, failure) -> failure instanceof EntityException typed
-                                    && typed.outcome() == RequestOutcome.NOT_APPLIED)
-                            .getNow(false);
-        }
-
-        @Override
-        public boolean wasRead() {
-            return pending.isRead();
-        }
-    }
-
     /** Keeps a later run of the handler from sending this ask again. */
     private static void recordEarlyAsk(SentAsks.@Nullable Ask ask, PendingAsk<?> pending) {
         EntityBehavior handler = ask == null ? null : Activation.runningHandler();
         if (ask != null && handler != null) {
             try {
-                handler.sideEffects().addSentAsk(ask, new EarlyAsk(pending));
+                handler.sideEffects().addSentAsk(ask, pending);
             } catch (IllegalStateException refused) {
                 pending.completeExceptionally(refused);
                 throw refused;

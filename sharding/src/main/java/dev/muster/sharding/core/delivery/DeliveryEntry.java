@@ -166,10 +166,28 @@ public sealed interface DeliveryEntry {
      * @param id a hash that identifies the request
      * @param expiresAtMillis the time after which the request no longer comes, or 0 to remove it
      * @param isOvertaken whether a later request has written
+     * @param sentAsks the asks that its handler has sent and their replies, in ASCII; empty if there are none
      */
-    record WaitingRequest(long number, long id, long expiresAtMillis, boolean isOvertaken) implements DeliveryEntry {
+    record WaitingRequest(long number, long id, long expiresAtMillis, boolean isOvertaken, String sentAsks)
+            implements DeliveryEntry {
+        public WaitingRequest(long number, long id, long expiresAtMillis, boolean isOvertaken) {
+            this(number, id, expiresAtMillis, isOvertaken, "");
+        }
+
         public WaitingRequest ended() {
             return new WaitingRequest(number, 0, 0, false);
+        }
+
+        WaitingRequest renewed(long newExpiryMillis) {
+            return new WaitingRequest(number, id, newExpiryMillis, isOvertaken, sentAsks);
+        }
+
+        WaitingRequest overtaken() {
+            return new WaitingRequest(number, id, expiresAtMillis, true, sentAsks);
+        }
+
+        WaitingRequest withSentAsks(String asks) {
+            return new WaitingRequest(number, id, expiresAtMillis, isOvertaken, asks);
         }
 
         boolean hasEnded() {

@@ -55,6 +55,11 @@ public final class DeliveryRecordCodec {
     private static final Pattern WAITING_PATTERN =
             Pattern.compile("muster-waiting" + " (0|[1-9a-f][0-9a-f]{0,15})".repeat(3) + " (true|false)");
 
+    /** The sent asks of a waiting request precede it, in parts that fit the name of a reminder. */
+    private static final String ASKS_PREFIX = "muster-asks ";
+
+    private static final int ASKS_PART_LENGTH = 1000;
+
     private static final ReminderRemoved CONTEXT_MARK = new ReminderRemoved("");
     private static final String CONTEXT_PREFIX = "muster-context ";
     private static final String PROCESS_CONTEXT_PREFIX = "muster-process-context ";
@@ -168,6 +173,9 @@ public final class DeliveryRecordCodec {
             count += entry instanceof DeliveryEntry.ProcessContext
                     ? 2
                     : entry.context().isEmpty() ? 1 : 3;
+            if (entry instanceof DeliveryEntry.WaitingRequest waiting) {
+                count += splitSentAsks(waiting).size();
+            }
         }
         out.writeVarint(count);
         deliveryRecord.entries().forEach(entry -> writeEntry(entry, out));
@@ -180,12 +188,30 @@ public final class DeliveryRecordCodec {
                         in, MAX_ITEMS, MIN_ENTRY_BYTES, DeliveryRecordCodec::readEntry)
                 .iterator();
         List<DeliveryEntry> entries = new ArrayList<>();
+        String sentAsks = "";
         while (stored.hasNext()) {
             DeliveryEntry entry = stored.next();
-            entries.add(entry.equals(CONTEXT_MARK) ? takeEntryWithContext(stored) : entry);
+            if (entry instanceof ReminderRemoved part && part.name().startsWith(ASKS_PREFIX)) {
+                sentAsks += part.name().substring(ASKS_PREFIX.length());
+            } else if (entry instanceof DeliveryEntry.WaitingRequest waiting) {
+                entries.add(waiting.withSentAsks(sentAsks));
+                sentAsks = "";
+            } else {
+                entries.add(entry.equals(CONTEXT_MARK) ? takeEntryWithContext(stored) : entry);
+            }
         }
         return StoredCallers.decode(
                 new DeliveryRecord(repliesOnly.evictedBeforeMillis(), repliesOnly.replies(), entries));
+    }
+
+    private static List<ReminderRemoved> splitSentAsks(DeliveryEntry.WaitingRequest waiting) {
+        String asks = waiting.sentAsks();
+        List<ReminderRemoved> parts = new ArrayList<>();
+        for (int start = 0; start < asks.length(); start += ASKS_PART_LENGTH) {
+            parts.add(new ReminderRemoved(
+                    ASKS_PREFIX + asks.substring(start, Math.min(asks.length(), start + ASKS_PART_LENGTH))));
+        }
+        return parts;
     }
 
     private static DeliveryEntry takeEntryWithContext(Iterator<DeliveryEntry> afterMark) {
@@ -245,6 +271,7 @@ public final class DeliveryRecordCodec {
         } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
             writeEntry(new ReminderRemoved(PIPE_EPOCH_PREFIX + epoch.number()), out);
         } else if (entry instanceof DeliveryEntry.WaitingRequest waiting) {
+            splitSentAsks(waiting).forEach(part -> writeEntry(part, out));
             String name = WAITING_FORMAT.formatted(
                     waiting.number(), waiting.id(), waiting.expiresAtMillis(), waiting.isOvertaken());
             writeEntry(new ReminderRemoved(name), out);

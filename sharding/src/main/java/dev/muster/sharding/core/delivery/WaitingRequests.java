@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stored order of the requests that have reached an entity, and wait outside its queue: erasures that are tried
- * again later, and requests that are on their way to the entity's next owner. A write <em>overtakes</em> those that are
+ * again later, requests whose handlers have sent asks, and those that are on their way to the entity's next owner. A write <em>overtakes</em> those that are
  * older than its own request, and stores that fact atomically. An overtaken request must not erase the entity.
  *
  * <p>A request is known by a hash, so that nothing has to travel with it. Equal requests are interchangeable, and take
@@ -34,6 +34,9 @@ public final class WaitingRequests {
     public static final long NEVER = Long.MAX_VALUE;
 
     private static final int MAX_REQUESTS = 1000;
+
+    /** The limit for all requests of an entity, because a durable state is written with all of them. */
+    private static final int MAX_SENT_ASKS_LENGTH = 256 * 1024;
 
     /** The bit of an id that {@link #asScheduled} sets. */
     private static final long SCHEDULED = 1;
@@ -122,9 +125,32 @@ public final class WaitingRequests {
         if (earlier == null) {
             change(new WaitingRequest(lastNumber + 1, id, expiresAtMillis, false));
         } else if (earlier.expiresAtMillis() < expiresAtMillis) {
-            change(new WaitingRequest(earlier.number(), id, expiresAtMillis, earlier.isOvertaken()));
+            change(earlier.renewed(expiresAtMillis));
         }
         return earlier == null;
+    }
+
+    /**
+     * Records the asks that the handler of a waiting request has sent. Returns false if there is no room for them.
+     *
+     * @param earlierAsks what an earlier run for the same request has recorded, which tells it from an equal one
+     */
+    public boolean trySetSentAsks(long id, long expiresAtMillis, String earlierAsks, String asks) {
+        WaitingRequest own = byNumber.values().stream()
+                .filter(entry -> entry.id() == id && entry.sentAsks().equals(earlierAsks))
+                .findFirst()
+                .orElse(null);
+        if (own != null && asks.equals(earlierAsks)) {
+            return true;
+        }
+        int usedLength = byNumber.values().stream()
+                .mapToInt(entry -> entry.sentAsks().length())
+                .sum();
+        if (usedLength + asks.length() > MAX_SENT_ASKS_LENGTH || (own == null && byNumber.size() >= MAX_REQUESTS)) {
+            return false;
+        }
+        change((own == null ? new WaitingRequest(lastNumber + 1, id, expiresAtMillis, false) : own).withSentAsks(asks));
+        return true;
     }
 
     /** Makes later writes wait for the erasure that has just been added, instead of overtaking it. */
@@ -142,10 +168,11 @@ public final class WaitingRequests {
     public void addHandedBack(long id, long expiresAtMillis, boolean isOvertaken) {
         WaitingRequest earlier = findExcept(id, handedBack);
         if (earlier != null || byNumber.size() < MAX_REQUESTS) {
-            long number = earlier == null ? lastNumber + 1 : earlier.number();
-            change(new WaitingRequest(
-                    number, id, expiresAtMillis, isOvertaken || (earlier != null && earlier.isOvertaken())));
-            handedBack.add(number);
+            WaitingRequest entry = earlier == null
+                    ? new WaitingRequest(lastNumber + 1, id, expiresAtMillis, false)
+                    : earlier.renewed(expiresAtMillis);
+            change(isOvertaken ? entry.overtaken() : entry);
+            handedBack.add(entry.number());
         }
     }
 
@@ -192,7 +219,7 @@ public final class WaitingRequests {
         List<WaitingRequest> overtaken = new ArrayList<>();
         for (WaitingRequest entry : byNumber.headMap(number).values()) {
             if (!entry.isOvertaken()) {
-                overtaken.add(new WaitingRequest(entry.number(), entry.id(), entry.expiresAtMillis(), true));
+                overtaken.add(entry.overtaken());
             }
         }
         return overtaken;

@@ -234,7 +234,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** The next owner would repeat the asks of an earlier run. That run proves that no older request is waiting. */
     private boolean mustStay(RequestDelivery delivery) {
-        return delivery.isFromCaller() && shard.postponedAsks().contains(delivery);
+        return delivery.isFromCaller() && shard.postponedAsks().hasUnstored(delivery);
     }
 
     private boolean tryGiveUpAtDeadline(RequestDelivery delivery) {
@@ -248,7 +248,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     /** If the request has sent an ask, the failure is one that {@code once} does not retry. */
     @Override
     final void rejectExpired(RequestDelivery delivery, String text) {
-        if (!mustStay(delivery)) {
+        if (!delivery.isFromCaller() || !shard.postponedAsks().contains(delivery)) {
             entities().rejector().rejectExpired(delivery, text);
             return;
         }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
@@ -11,6 +12,7 @@ import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.core.delivery.WaitingRequests;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.request.ContextText;
 import dev.muster.sharding.foundation.request.ExpiringAsk;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.OutboxMessageKey;
@@ -74,6 +76,31 @@ final class ErasureOrder {
             throw new WriteBlockedException(
                     "an earlier erasure is waiting", false, () -> !waiting.holdsWrites(platform.nanoTime()));
         }
+    }
+
+    /** Returns the asks that the entry of a turn's input has, which is empty if there are none. */
+    static String findSentAsks(Turn turn) {
+        WaitingRequests waiting = findCurrent(turn.instance());
+        WaitingRequest own = waiting == null ? null : findOwn(turn, waiting);
+        return own == null ? "" : own.sentAsks();
+    }
+
+    /** Has the entity store the asks of a turn that has to wait. Returns false if it cannot. */
+    static boolean tryStoreSentAsks(Turn turn, long id, String earlierAsks, String asks) {
+        EntityInstance instance = turn.instance();
+        long expiryMillis = Math.max(
+                turn.waitExpiryMillis(),
+                instance.mailbox().platform().currentTimeMillis()
+                        + turn.maxRerunDelay().toMillis());
+        boolean isAdded = appliesTo(instance)
+                && !instance.isErased()
+                && instance.getOrCreateTracker()
+                        .getOrCreateWaitingRequests()
+                        .trySetSentAsks(id, expiryMillis, earlierAsks, asks);
+        if (isAdded) {
+            instance.mailbox().tell((FeatureInput) ErasureOrder::store);
+        }
+        return isAdded;
     }
 
     private static void store(EntityInstance instance) {
@@ -193,15 +220,16 @@ final class ErasureOrder {
         if (delivery.key() instanceof OutboxMessageKey key) {
             return WaitingRequests.idOf("message " + key.origin().generation() + " " + key.number());
         }
-        return idOfRequest(delivery.request(), instance);
+        return idOfRequest(delivery.request(), delivery.context(), instance);
     }
 
-    static long idOfRequest(Object request, EntityInstance instance) {
+    static long idOfRequest(Object request, RequestContext context, EntityInstance instance) {
         try {
             EncodedValue encoded = request instanceof EncodedValue value
                     ? value
                     : instance.typeContext().protocol().encodeSentRequest(request);
-            return WaitingRequests.idOf(encoded.name(), encoded.cbor().bytes());
+            String caller = context.isEmpty() ? "" : " " + ContextText.encode(context);
+            return WaitingRequests.idOf(encoded.name() + caller, encoded.cbor().bytes());
         } catch (RuntimeException unserializable) { // Such a request cannot leave this node.
             return WaitingRequests.idOf(request.getClass().getName());
         }

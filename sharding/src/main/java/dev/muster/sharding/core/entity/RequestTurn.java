@@ -364,7 +364,7 @@ public final class RequestTurn extends Turn {
 
     private List<BehaviorOutput> receive(Object request) {
         instance().behavior().setServingSender(!isOwnWork());
-        beforeHandler();
+        resumeAsks();
         List<BehaviorOutput> result = callHandler(request);
         onHandlerReturned();
         hasSentRequest = instance().behavior().sideEffects().hasSentRequest();

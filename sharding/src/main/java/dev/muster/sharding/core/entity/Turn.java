@@ -99,7 +99,7 @@ public class Turn {
 
     /** Returns the {@link #waitId} that a request would have as a tell. */
     protected final OptionalLong waitIdOfTell(Object request) {
-        return OptionalLong.of(ErasureOrder.idOfRequest(request, instance));
+        return OptionalLong.of(ErasureOrder.idOfRequest(request, context, instance));
     }
 
     /** Returns whether the write is a step of the input's wait, so that its handler will run again. */
@@ -185,19 +185,17 @@ public class Turn {
         enterContext(request, ofInput);
         EntityMailbox mailbox = instance.mailbox();
         observe(mailbox.entities().observer().startHandling(mailbox.entityId(), request, trace));
-        beforeHandler();
+        resumeAsks();
         T result = runInScope(userCode);
         onHandlerReturned();
         return result;
     }
 
-    final void beforeHandler() {
-        PostponedAsks postponed = instance.mailbox().shard().postponedAsks();
-        Object id = postponed.isEmpty() ? null : rerunId();
+    /** Passes the asks of the handler's earlier runs to this one. */
+    final void resumeAsks() {
         instance.behavior()
                 .sideEffects()
-                .resumeAsks(
-                        id == null ? null : postponed.take(instance.mailbox().entityId(), id));
+                .resumeAsks(instance.mailbox().shard().postponedAsks().take(this));
     }
 
     /** Returns a value that is equal in all turns of this input, or null if its handler never runs again. */
@@ -240,12 +238,24 @@ public class Turn {
 
     /** Is called when the outputs are given up and the handler may run again; see {@link SentAsks}. */
     final void keepSentAsks() {
-        Object id = hasSentAsk() ? rerunId() : null;
-        if (sentAsks != null && id != null) {
-            instance.mailbox()
-                    .shard()
-                    .postponedAsks()
-                    .put(instance.mailbox().entityId(), id, sentAsks, maxRerunDelay());
+        if (sentAsks != null && hasSentAsk()) {
+            instance.mailbox().shard().postponedAsks().keep(this, sentAsks);
+        }
+    }
+
+    /** Follows {@link #keepSentAsks} if the entity goes on, so that it can store them for its next owner. */
+    final void storeSentAsks() {
+        if (sentAsks != null && hasSentAsk()) {
+            instance.mailbox().shard().postponedAsks().store(this, sentAsks);
+        }
+    }
+
+    /** Lets the next attempt of an input whose handler has failed start afresh, in case its asks were the cause. */
+    final void forgetSentAsks() {
+        if (isStoredWork() && sentAsks != null && !sentAsks.storedText().isEmpty()) {
+            SentAsks none = new SentAsks();
+            none.onStored(sentAsks.storedText());
+            instance.mailbox().shard().postponedAsks().keep(this, none);
         }
     }
 

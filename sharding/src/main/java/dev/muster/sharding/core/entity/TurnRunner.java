@@ -214,6 +214,7 @@ final class TurnRunner {
         boolean wasOpen = end(turn, Result.FAILED, cause);
         instance.behavior().environment().onEntityFailed(cause, wasOpen ? turn.replyTo() : ReplyTo.IGNORE);
         if (wasOpen) {
+            turn.forgetSentAsks();
             turn.onFailed(cause);
             turn.answer(new BehaviorOutput.Fail(cause));
         }
@@ -231,6 +232,7 @@ final class TurnRunner {
         turn.keepSentAsks();
         discardEffects(turn);
         ErasureOrder.onPostponed(turn, reason);
+        turn.storeSentAsks();
         List<BehaviorOutput> instead =
                 reason instanceof WriteBlockedException blocked ? turn.avoidWaiting(blocked) : null;
         if (instead != null) {

@@ -56,6 +56,7 @@ import org.apache.pekko.persistence.SelectedSnapshot;
 final class DrawnHistory implements AutoCloseable {
     private static final Config CONFIG = ConfigFactory.defaultReference();
     private static final List<String> JOURNALS = List.of("Store|b", "Store|i");
+    private static final Duration ASK_TIMEOUT = Duration.ofMillis(50);
     private static final Duration BEYOND_EVERY_TIMEOUT = RolloutTracker.ROLLBACK_GRACE_PERIOD.multipliedBy(2);
 
     private final RandomGenerator random;
@@ -240,6 +241,7 @@ final class DrawnHistory implements AutoCloseable {
             require(
                     isConsumerHeld || mayLackStoredData(),
                     "an erasure waits although no release has stalled the consumer");
+            cluster.scheduler().advance(ASK_TIMEOUT); // Until then, the entity takes an equal ask for a copy.
         }
     }
 
@@ -501,7 +503,7 @@ final class DrawnHistory implements AutoCloseable {
         EntityRef entity =
                 cluster.testNode().entity((Class) running.compiled.type().type(), id);
         CompletableFuture<Object> reply =
-                entity.ask((Request) request, Duration.ofMillis(50)).toCompletableFuture();
+                entity.ask((Request) request, ASK_TIMEOUT).toCompletableFuture();
         cluster.scheduler().advance(Duration.ZERO);
         if (!reply.isDone()) {
             cluster.scheduler().advance(Duration.ofSeconds(1));
