@@ -1,6 +1,7 @@
 package dev.muster.crdt;
 
 import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.DotStore;
 import java.util.function.Consumer;
 
 /**
@@ -8,6 +9,9 @@ import java.util.function.Consumer;
  * addition and removal of an element.
  */
 sealed interface ElementSet permits AWSet, RWSet, GSet {
+    /** Returns the live writes of the set's key. */
+    DotStore writes();
+
     /** Returns the delta with which {@code replica} adds the element. */
     Delta added(long replica, byte[] element);
 

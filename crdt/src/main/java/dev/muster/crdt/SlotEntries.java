@@ -3,6 +3,7 @@ package dev.muster.crdt;
 import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.crdt.element.DerivedElements;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
@@ -49,7 +50,7 @@ record SlotEntries<V>(
         return writes.key().type() == Key.Type.REGISTER
                 ? HandleContext.decode(
                         writes.key().field(),
-                        element,
+                        DerivedElements.forRegisters(element),
                         new LWWRegister(shard, writes).value().orElseThrow())
                 : null;
     }
@@ -58,8 +59,10 @@ record SlotEntries<V>(
         Key key = writes.key();
         if (key.type() == Key.Type.REMOVE_WINS_SET) {
             return HandleContext.decodeAll(key.field(), element, new RWSet(shard, writes)::forEach);
+        } else if (key.type() == Key.Type.MULTI_REGISTER) {
+            return HandleContext.decodeAll(key.field(), DerivedElements.forRegisters(element), writes::forEachContent);
         }
-        return KeyKind.SET.includes(key.type()) || key.type() == Key.Type.MULTI_REGISTER
+        return KeyKind.SET.includes(key.type())
                 ? HandleContext.decodeAll(key.field(), element, writes::forEachContent)
                 : null;
     }

@@ -76,13 +76,20 @@ interface StoreBackedValues extends Values {
         return new Registers() {
             @Override
             public <T> RegisterHandle<T> get(String key, Element<T> element) {
-                return new SlotRegister<>(slotFor(key, Key.Type.REGISTER), element, store(), handleContext());
+                return new SlotRegister<>(
+                        slotFor(key, Key.Type.REGISTER),
+                        DerivedElements.forRegisters(element),
+                        store(),
+                        handleContext());
             }
 
             @Override
             public <T> MultiRegisterHandle<T> multi(String key, Element<T> element) {
                 return new SlotMultiRegister<>(
-                        slotFor(key, Key.Type.MULTI_REGISTER), element, store(), handleContext());
+                        slotFor(key, Key.Type.MULTI_REGISTER),
+                        DerivedElements.forRegisters(element),
+                        store(),
+                        handleContext());
             }
         };
     }
@@ -163,19 +170,15 @@ interface StoreBackedValues extends Values {
         @Override
         public void remove(T value) {
             byte[] bytes = encodeElement(value);
-            // An element from an earlier release has other bytes if a constructor now fills in a new component.
-            if (DerivedElements.hasSeveralEncodings(element)
-                    || (DerivedElements.isDerived(element) && !currentSet().contains(bytes))) {
-                DerivedElements.findStoredEncodings(value, element, currentSet()::forEach)
-                        .forEach(this::removeEncoded);
-            }
+            findEqual(value, bytes).forEach(this::removeEncoded);
             removeEncoded(bytes);
         }
 
-        private List<byte[]> findEqual(T value) {
-            return DerivedElements.hasSeveralEncodings(element)
-                    ? DerivedElements.findStoredEncodings(value, element, currentSet()::forEach)
-                    : List.of();
+        private List<byte[]> findEqual(T value, byte[] bytes) {
+            ElementSet set = currentSet();
+            return DerivedElements.hasOwnEquality(element)
+                    ? DerivedElements.findStoredEncodings(value, element, set::forEach)
+                    : store.aliases().find(set.writes(), set::contains, element, bytes);
         }
 
         private void removeEncoded(byte[] bytes) {
@@ -184,15 +187,16 @@ interface StoreBackedValues extends Values {
 
         @Override
         public boolean contains(T value) {
-            return currentSet().contains(encodeElement(value))
-                    || !findEqual(value).isEmpty();
+            byte[] bytes = encodeElement(value);
+            return currentSet().contains(bytes) || !findEqual(value, bytes).isEmpty();
         }
 
         @Override
         public int size() {
-            return DerivedElements.hasSeveralEncodings(element)
+            ElementSet set = currentSet();
+            return DerivedElements.hasOwnEquality(element)
                     ? values().size()
-                    : currentSet().size();
+                    : set.size() - store.aliases().countDuplicates(set.writes(), set::contains, element);
         }
 
         @Override

@@ -124,6 +124,8 @@ class RecordElementsTest {
                     .contains(plain);
 
             earlier.remove(new Seat("B", 2));
+            assertThat(later.values()).contains(aisle);
+            later.remove(aisle);
             assertThat(later.values()).containsExactly(plain);
             later.remove(plain);
             assertThat(earlier.values()).isEmpty();

@@ -53,7 +53,7 @@ public @interface Wire {
     /**
      * Returns the wire names of components of this record that an earlier release may ignore, and lose when it stores
      * the state again. An entity with a value in any other component runs only on a release that has that component.
-     * The default is none. It has no effect on a component.
+     * This also applies to cells, topics and replicated data. The default is none. It has no effect on a component.
      *
      * <pre>{@code
      * @Wire(expendable = "note") record Deposited(long cents, String note) {}

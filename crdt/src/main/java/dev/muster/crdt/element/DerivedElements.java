@@ -2,10 +2,12 @@ package dev.muster.crdt.element;
 
 import dev.muster.crdt.Element;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.ServiceLoader;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Creates and caches the codecs that {@link Element#of} derives from classes. Thread safe. */
 public final class DerivedElements {
@@ -17,7 +19,8 @@ public final class DerivedElements {
     };
 
     /** A wrapper whose type marks a codec as derived. */
-    private record DerivedDecoder<T>(Function<byte[], T> decode, boolean hasSeveralEncodings)
+    private record DerivedDecoder<T>(
+            Function<byte[], T> decode, Element<T> forRegisters, boolean hasOwnEquality, Predicate<byte[]> aliasTest)
             implements Function<byte[], T> {
         @Override
         public T apply(byte[] bytes) {
@@ -33,33 +36,42 @@ public final class DerivedElements {
         return (Element<T>) CACHE.get(type);
     }
 
-    public static boolean isDerived(Element<?> element) {
-        return element.decode() instanceof DerivedDecoder<?>;
+    /** Returns the codec that a register uses in place of the given one. */
+    public static <T> Element<T> forRegisters(Element<T> element) {
+        return element.decode() instanceof DerivedDecoder<T> decoder ? decoder.forRegisters() : element;
     }
 
-    /**
-     * Returns whether equal values can have different stored encodings, because their class has its own equality, or has
-     * dropped a component.
-     */
-    public static boolean hasSeveralEncodings(Element<?> element) {
-        return element.decode() instanceof DerivedDecoder<?> decoder && decoder.hasSeveralEncodings();
+    /** See {@link ElementFactory#hasOwnEquality}. */
+    public static boolean hasOwnEquality(Element<?> element) {
+        return element.decode() instanceof DerivedDecoder<?> decoder && decoder.hasOwnEquality();
+    }
+
+    /** See {@link ElementFactory#createAliasTest}. */
+    public static boolean mayHaveAliases(Element<?> element, byte[] greatestElement) {
+        return element.decode() instanceof DerivedDecoder<?> decoder
+                && decoder.aliasTest().test(greatestElement);
     }
 
     /** Returns the stored encodings that this release decodes to {@code value}. */
     public static <T> List<byte[]> findStoredEncodings(
             T value, Element<T> element, Consumer<Consumer<byte[]>> forEachStored) {
+        byte[] own = element.encode().apply(value);
+        // A bean without equals, or a record with an array, does not equal its copy.
+        Predicate<T> isSame = decodesTo(value::equals, element, own)
+                ? value::equals
+                : other -> Arrays.equals(own, element.encode().apply(other));
         List<byte[]> matches = new ArrayList<>();
         forEachStored.accept(bytes -> {
-            if (decodesTo(value, element, bytes)) {
+            if (decodesTo(isSame, element, bytes)) {
                 matches.add(bytes);
             }
         });
         return matches;
     }
 
-    private static <T> boolean decodesTo(T value, Element<T> element, byte[] bytes) {
+    private static <T> boolean decodesTo(Predicate<T> isSame, Element<T> element, byte[] bytes) {
         try {
-            return value.equals(element.decode().apply(bytes));
+            return isSame.test(element.decode().apply(bytes));
         } catch (RuntimeException unknownToThisRelease) {
             return false;
         }
@@ -72,6 +84,11 @@ public final class DerivedElements {
                         + ".class) needs dev.muster:muster-runtime, with its META-INF/services, on the class path"));
         Element<T> element = factory.create(type);
         return new Element<>(
-                element.encode(), new DerivedDecoder<>(element.decode(), !factory.encodesEqualValuesAlike(type)));
+                element.encode(),
+                new DerivedDecoder<>(
+                        element.decode(),
+                        factory.createForRegisters(type),
+                        factory.hasOwnEquality(type),
+                        factory.createAliasTest(type)));
     }
 }

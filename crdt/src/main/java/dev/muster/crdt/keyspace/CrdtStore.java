@@ -15,6 +15,7 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.ShardHandOver;
 import dev.muster.crdt.causal.Write;
+import dev.muster.crdt.element.SetAliases;
 import dev.muster.membership.wire.Unicode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -65,6 +66,7 @@ public final class CrdtStore implements Keyspace {
     /** Strong references to the slots that have listeners, because subscribers need not keep their handles. */
     private final Set<KeySlot> watchedSlots = ConcurrentHashMap.newKeySet();
 
+    private final SetAliases aliases = new SetAliases();
     private final Queue<CounterSlot> dirtyCounters = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable Runnable> wakeUp = new AtomicReference<>();
     private volatile @Nullable SettledReplicas settled;
@@ -139,6 +141,10 @@ public final class CrdtStore implements Keyspace {
     public KeySlot slot(Key key) {
         KeySlot found = slots.get(key);
         return found != null ? found : createSlot(key);
+    }
+
+    public SetAliases aliases() {
+        return aliases;
     }
 
     public CounterSlot counterSlot(Key key) {

@@ -98,8 +98,8 @@ public final class Cell<T> {
     }
 
     private T decode(CellState.Content content) {
-        return codec.decodeWhole(
-                content.bytes(), false, reason -> new NotOwner(this + " cannot be read here, because " + reason));
+        return codec.decodeCell(
+                content.bytes(), reason -> new NotOwner(this + " cannot be read here, because " + reason));
     }
 
     /**
@@ -111,7 +111,7 @@ public final class Cell<T> {
     }
 
     private boolean writeIf(Predicate<CellState.Content> condition, T newValue) {
-        byte[] bytes = codec.encodeWithMarks(Objects.requireNonNull(newValue, "the value of a cell must not be null"));
+        byte[] bytes = codec.encodeShared(Objects.requireNonNull(newValue, "the value of a cell must not be null"));
         if (bytes.length > MAX_VALUE_BYTES) {
             throw new UnserializableMessage(
                     "a value of " + this + " must have at most " + MAX_VALUE_BYTES + " bytes, had " + bytes.length);

@@ -2,7 +2,6 @@ package dev.muster.sharding.bridge;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.CanonicalEncoding;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.JsonEncoder;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
@@ -11,6 +10,7 @@ import dev.muster.sharding.foundation.codec.WireCodec;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Encodes values of one type with the codec that is used for entity states. Cells and replicated data use it. Thread
@@ -60,35 +60,53 @@ public final class ValueCodec<T> {
     }
 
     /**
-     * Encodes like {@link #encode}, but equal values yield identical bytes on every node, even after a component is
-     * added to the type, as long as the value leaves it empty.
+     * Encodes the element of a set. Equal values yield identical bytes on every node, even after a component is added
+     * to the type, as long as the value leaves it empty.
      */
-    public byte[] encodeCanonically(T value) {
-        byte[] bytes = CanonicalEncoding.encode(codec, value).bytes();
+    public byte[] encodeElement(T value) {
+        byte[] bytes = codec.encodeElement(value).bytes();
         decode(bytes);
         return bytes;
     }
 
-    /** Encodes like {@link #encode}, and marks the values that look empty for {@link #decodeWhole}. */
-    public byte[] encodeWithMarks(T value) {
+    /** Encodes the value of a cell or a register, and fails like {@link #encode}. */
+    public byte[] encodeShared(T value) {
         codec.encodeForStorage(value);
-        return codec.encodeWithMarks(value).bytes();
+        return codec.encodeShared(value).bytes();
     }
 
-    /** Returns whether equal values are certain to have equal results of {@link #encodeCanonically}. */
-    public boolean encodesEqualValuesAlike() {
-        return codec.encodesEqualValuesAlike();
+    /** See {@link TypeCodec#hasOwnEquality}. */
+    public boolean hasOwnEquality() {
+        return codec.hasOwnEquality();
+    }
+
+    /** See {@link TypeCodec#createAliasTest}. */
+    public Predicate<byte[]> createAliasTest() {
+        return codec.createAliasTest();
     }
 
     /**
-     * Decodes a value that another release may have written.
+     * Decodes the value of a cell, which another release may have written.
      *
-     * @param isCanonical whether the bytes are from {@link #encodeCanonically}
-     * @param refusal creates the exception for a value in a component that this release lacks, from its description
+     * @param refusal creates the exception for a value that this release cannot read whole, from the reason
      */
-    public T decodeWhole(byte[] bytes, boolean isCanonical, Function<String, RuntimeException> refusal) {
+    public T decodeCell(byte[] bytes, Function<String, RuntimeException> refusal) {
+        return decodeWhole(bytes, TypeCodec.Origin.CELL_OR_TOPIC, refusal);
+    }
+
+    /** Is like {@link #decodeCell} for the value of a register. */
+    public T decodeRegister(byte[] bytes, Function<String, RuntimeException> refusal) {
+        return decodeWhole(bytes, TypeCodec.Origin.REGISTER, refusal);
+    }
+
+    /** Is like {@link #decodeCell} for the element of a set. */
+    public T decodeElement(byte[] bytes, Function<String, RuntimeException> refusal) {
+        return decodeWhole(bytes, TypeCodec.Origin.SET, refusal);
+    }
+
+    private T decodeWhole(byte[] bytes, TypeCodec.Origin origin, Function<String, RuntimeException> refusal) {
         try {
-            return type.cast(Objects.requireNonNull(codec.decodeWhole(new Cbor(bytes), isCanonical)));
+            return type.cast(Objects.requireNonNull(codec.decodeWhole(new Cbor(bytes), origin)));
         } catch (ReleaseMismatchException unread) {
             throw refusal.apply(String.valueOf(unread.getMessage()));
         }

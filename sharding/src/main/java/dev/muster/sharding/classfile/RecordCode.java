@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiPredicate;
 
 /**
  * Tells from its class file (JVMS 4) whether a record is <em>plain</em>: its canonical constructor only assigns the fields, and
@@ -20,22 +21,17 @@ public final class RecordCode {
     private static final int ILOAD_0 = 0x1a;
     private static final int ALOAD_0 = 0x2a;
     private static final int ALOAD_3 = 0x2d;
+    private static final int ISTORE = 0x36;
+    private static final int ASTORE_3 = 0x4e;
+    private static final int IINC = 0x84;
     private static final int IRETURN = 0xac;
     private static final int RETURN = 0xb1;
     private static final int GETFIELD = 0xb4;
     private static final int PUTFIELD = 0xb5;
     private static final int INVOKESPECIAL = 0xb7;
 
-    private static final ClassValue<Boolean> IS_PLAIN = new ClassValue<>() {
-        @Override
-        protected Boolean computeValue(Class<?> type) {
-            try (DataInputStream file = ConstantPool.open(type)) {
-                return file != null && new RecordCode(file).onlyMovesValues(type.getRecordComponents());
-            } catch (IOException | RuntimeException unreadable) {
-                return false;
-            }
-        }
-    };
+    private static final ClassValue<Boolean> IS_PLAIN = newCheck(RecordCode::onlyMovesValues);
+    private static final ClassValue<Boolean> KEEPS_ARGUMENTS = newCheck(RecordCode::assignsArguments);
 
     private final DataInputStream in;
     private final Map<Integer, String> names = new HashMap<>();
@@ -55,6 +51,24 @@ public final class RecordCode {
         return type.isRecord() && IS_PLAIN.get(type);
     }
 
+    /** Returns whether the canonical constructor of a record at most validates its arguments. In doubt, it does not. */
+    public static boolean keepsArguments(Class<?> record) {
+        return KEEPS_ARGUMENTS.get(record);
+    }
+
+    private static ClassValue<Boolean> newCheck(BiPredicate<RecordCode, RecordComponent[]> check) {
+        return new ClassValue<>() {
+            @Override
+            protected Boolean computeValue(Class<?> type) {
+                try (DataInputStream file = ConstantPool.open(type)) {
+                    return file != null && check.test(new RecordCode(file), type.getRecordComponents());
+                } catch (IOException | RuntimeException unreadable) {
+                    return false;
+                }
+            }
+        };
+    }
+
     private void readMembers() throws IOException {
         for (int members = in.readUnsignedShort(); members > 0; members--) {
             in.skipNBytes(2); // The flags
@@ -70,25 +84,45 @@ public final class RecordCode {
     }
 
     private boolean onlyMovesValues(RecordComponent[] components) {
-        Class<?>[] types =
-                Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
-        ByteBuffer constructor = codeOf("<init>", MethodType.methodType(void.class, types));
+        ByteBuffer constructor = constructorOf(components);
         if (next(constructor) != ALOAD_0 || next(constructor) != INVOKESPECIAL) {
             return false;
         }
         constructor.getShort();
+        return onlyAssigns(constructor, components)
+                && Arrays.stream(components).allMatch(component -> {
+                    ByteBuffer accessor = codeOf(component.getName(), MethodType.methodType(component.getType()));
+                    return next(accessor) == ALOAD_0 && accesses(accessor, GETFIELD, component) && returns(accessor);
+                });
+    }
+
+    /** Tests that no variable is written before the assignments. An operand that looks like a write counts as one. */
+    private boolean assignsArguments(RecordComponent[] components) {
+        ByteBuffer constructor = constructorOf(components);
+        while (!onlyAssigns(constructor.slice(), components)) {
+            int opcode = next(constructor);
+            if ((opcode >= ISTORE && opcode <= ASTORE_3) || opcode == IINC || opcode == PUTFIELD) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean onlyAssigns(ByteBuffer code, RecordComponent[] components) {
         int slot = 1;
         for (RecordComponent component : components) {
-            ByteBuffer accessor = codeOf(component.getName(), MethodType.methodType(component.getType()));
-            if (!(next(constructor) == ALOAD_0
-                            && loads(constructor, slot)
-                            && accesses(constructor, PUTFIELD, component))
-                    || !(next(accessor) == ALOAD_0 && accesses(accessor, GETFIELD, component) && returns(accessor))) {
+            if (!(next(code) == ALOAD_0 && loads(code, slot) && accesses(code, PUTFIELD, component))) {
                 return false;
             }
             slot += component.getType() == long.class || component.getType() == double.class ? 2 : 1;
         }
-        return returns(constructor);
+        return returns(code);
+    }
+
+    private ByteBuffer constructorOf(RecordComponent[] components) {
+        Class<?>[] types =
+                Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
+        return codeOf("<init>", MethodType.methodType(void.class, types));
     }
 
     private ByteBuffer codeOf(String name, MethodType type) {

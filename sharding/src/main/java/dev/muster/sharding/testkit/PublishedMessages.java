@@ -36,7 +36,8 @@ final class PublishedMessages {
                 throw new UnserializableMessage("a message to the topic [" + topic + "] was published as "
                         + publish.type() + ", not as " + typeName);
             }
-            messages.add(type.cast(Objects.requireNonNull(codec.decode(new Cbor(publish.message())))));
+            messages.add(type.cast(Objects.requireNonNull(
+                    codec.decodeWhole(new Cbor(publish.message()), TypeCodec.Origin.CELL_OR_TOPIC))));
         }
         return List.copyOf(messages);
     }

@@ -8,6 +8,7 @@ import dev.muster.sharding.foundation.schema.DataRisk;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.foundation.schema.ProtobufSchema;
 import dev.muster.sharding.foundation.schema.SchemaComparison;
+import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.foundation.schema.Waiver;
 import dev.muster.sharding.workflow.WorkflowType;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +28,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
@@ -48,7 +50,9 @@ import java.util.zip.CRC32;
  *     protocol hash. Members check the requests that they store against these. An older version of Muster drops this
  *     and {@code absentTypes} when it rewrites the contract
  * @param waivers by entity type name. An older version of Muster drops them too, which only stops more entities
- * @param protobufLines the {@link ProtobufSchema} of all releases that have joined; an older version drops these too
+ * @param protobufLines the {@link ProtobufSchema} of all releases that have joined. Those of the contract's release are
+ *     repeated after {@code =}, and {@code ^} starts the checksum of each release that has been the contract's. An older
+ *     version drops these too
  */
 @Pure
 public record ReleaseContract(
@@ -66,6 +70,8 @@ public record ReleaseContract(
 
     /** Ends the lines of a joined release, unless its version of Muster accepts undeclared replacements. */
     private static final String CHECKED_LINE = "replacements-checked";
+
+    private static final String CURRENT_PROTOBUF = "= ";
 
     public ReleaseContract {
         types = Collections.unmodifiableSortedMap(new TreeMap<>(types));
@@ -272,9 +278,49 @@ public record ReleaseContract(
     List<String> findAmbiguousChanges(Collection<TypeProtocol> protocols) {
         List<String> changes = new ArrayList<>(findUndeclaredRemovals(protocols));
         changes.addAll(findChangingDefaults(protocols));
-        protocols.forEach(protocol ->
-                changes.addAll(compareProtobuf(protocol, protobufLines).conflicts()));
+        for (TypeProtocol protocol : protocols) {
+            changes.addAll(compareProtobuf(protocol, protobufLines).conflicts());
+            if (!protobufLines.contains(servedLine(protocol, protocols))) {
+                compareProtobuf(protocol, currentProtobufOf(protocol)).unknownInStored().stream()
+                        .filter(field -> waiversOf(protocol.name()).stream()
+                                .noneMatch(waiver -> waiver.covers(field, Waiver.ANY)))
+                        .forEach(field -> changes.add(describeRemovedField(protocol, field)));
+            }
+        }
         return changes;
+    }
+
+    static String describeRemovedField(TypeProtocol protocol, UnreadComponent field) {
+        return protocol.name() + ": the stored " + field.name() + " of " + field.recordName()
+                + " is not read; if this is a fix of an earlier release, add it; to give up its values, "
+                + field.dropRemedy();
+    }
+
+    /** Returns the Protobuf lines of a type in the contract's release. */
+    private Set<String> currentProtobufOf(TypeProtocol type) {
+        return protobufLines.stream()
+                .filter(line -> line.startsWith(CURRENT_PROTOBUF + type.name() + " "))
+                .map(line -> line.substring(CURRENT_PROTOBUF.length()))
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns whether a type has the Protobuf messages of the contract's release. */
+    boolean hasCurrentProtobuf(TypeProtocol type) {
+        return !type.schema().isPersistent() || currentProtobufOf(type).equals(Set.copyOf(type.protobufLines()));
+    }
+
+    /** Records the Protobuf messages of a type as those of the contract's release. */
+    private static void setCurrentProtobuf(Set<String> lines, TypeProtocol type, Collection<TypeProtocol> release) {
+        lines.removeIf(line -> line.startsWith(CURRENT_PROTOBUF + type.name() + " "));
+        type.protobufLines().forEach(line -> lines.add(CURRENT_PROTOBUF + line));
+        if (!type.protobufLines().isEmpty()) {
+            lines.add(servedLine(type, release));
+        }
+    }
+
+    /** Returns the line by which a rollback is recognized. */
+    private static String servedLine(TypeProtocol type, Collection<TypeProtocol> release) {
+        return "^ " + type.name() + " " + releaseChecksum(release) + ":" + checksumOf(type.protobufLines());
     }
 
     public List<Waiver> waiversOf(String typeName) {
@@ -479,6 +525,10 @@ public record ReleaseContract(
             }
             List<String> lines = protocol.schema().lines();
             TypeContract type = types.getOrDefault(protocol.name(), new TypeContract(lines));
+            if (type.currentLines().equals(lines)
+                    && (currentProtobufOf(protocol).isEmpty() || hasCurrentProtobuf(protocol))) {
+                setCurrentProtobuf(nextProtobuf, protocol, protocols);
+            }
             next.put(
                     protocol.name(),
                     type.currentLines().equals(lines)
@@ -578,7 +628,9 @@ public record ReleaseContract(
     /** Returns the contract for the time when all members run the release with these protocols. */
     public ReleaseContract settleTo(Collection<TypeProtocol> protocols) {
         SortedMap<String, TypeContract> next = new TreeMap<>(types);
+        SortedSet<String> nextProtobuf = new TreeSet<>(protobufLines);
         for (TypeProtocol protocol : persistentOnly(protocols)) {
+            setCurrentProtobuf(nextProtobuf, protocol, protocols);
             List<String> lines = protocol.schema().lines();
             SortedSet<String> newer = componentHistory(protocol).toRecord();
             next.compute(
@@ -597,7 +649,7 @@ public record ReleaseContract(
                                 name, (same, type) -> type.withAborted(schema.storedDataLines()))));
         SortedSet<String> nextAbsent = new TreeSet<>(next.keySet());
         nextAbsent.removeAll(schemasOf(protocols).keySet());
-        return new ReleaseContract(next, steps, nextAbsent, Collections.emptySortedMap(), waivers, protobufLines);
+        return new ReleaseContract(next, steps, nextAbsent, Collections.emptySortedMap(), waivers, nextProtobuf);
     }
 
     private static List<TypeProtocol> persistentOnly(Collection<TypeProtocol> protocols) {

@@ -346,7 +346,8 @@ public final class ReleaseManager {
 
     private void applyContract(ReleaseContract contract) {
         appliedContract = contract;
-        differsFromContract = !contract.isSettledFor(protocols());
+        differsFromContract =
+                !contract.isSettledFor(protocols()) || !protocols().stream().allMatch(contract::hasCurrentProtobuf);
         updateOtherReleases(contract);
         for (TypeProtocol type : protocols()) {
             EntitySchema reader = contract.readerSchema(type.name())

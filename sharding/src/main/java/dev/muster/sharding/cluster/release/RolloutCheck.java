@@ -41,8 +41,7 @@ public final class RolloutCheck {
                 ProtobufSchema.Differences protobuf = ReleaseContract.compareProtobuf(protocol, previousLines);
                 problems.addAll(protobuf.conflicts());
                 protobuf.unknownInStored()
-                        .forEach(field -> problems.add(protocol.name() + ": the stored " + field.name() + " of "
-                                + field.recordName() + " is not read; to give up its values, " + field.dropRemedy()));
+                        .forEach(field -> problems.add(ReleaseContract.describeRemovedField(protocol, field)));
                 SchemaComparison previousToCurrent = new SchemaComparison(
                                 previous, protocol.schema(), protocol.explicitNames()::contains)
                         .skipRequests(WorkflowType.PLAN_COPIES);

@@ -40,8 +40,15 @@ public final class CanonicalEncoding {
     /** Whether beans keep {@link InitialNotes#COMPLETE}, which only values that their setters would change do. */
     private final boolean keepsHeaders;
 
-    private CanonicalEncoding(boolean keepsHeaders) {
+    private final boolean notesExpendable;
+    private boolean hasNotes;
+
+    /** The encoding of a set's element, and whether it has a note before an expendable component. */
+    record Element(Cbor cbor, boolean hasNotes) {}
+
+    private CanonicalEncoding(boolean keepsHeaders, boolean notesExpendable) {
         this.keepsHeaders = keepsHeaders;
+        this.notesExpendable = notesExpendable;
     }
 
     /**
@@ -50,11 +57,24 @@ public final class CanonicalEncoding {
      * @throws UnserializableMessage if the codec cannot encode it
      */
     public static Cbor encode(TypeCodec codec, Object value) {
+        return encode(codec, value, false).cbor();
+    }
+
+    static Element encodeElement(TypeCodec codec, Object value) {
+        return encode(codec, value, true);
+    }
+
+    private static Element encode(TypeCodec codec, Object value, boolean notesExpendable) {
         JsonNode tree = WireCodec.readTree(codec.encode(value).bytes());
-        Cbor plain = new Cbor(toBytes(new CanonicalEncoding(false).normalize(value, tree)));
-        return !codec.hasBeans() || isReadBack(codec, value, plain)
+        Element plain = new CanonicalEncoding(false, notesExpendable).toElement(value, tree);
+        return !codec.hasBeans() || isReadBack(codec, value, plain.cbor())
                 ? plain
-                : new Cbor(toBytes(new CanonicalEncoding(true).normalize(value, tree)));
+                : new CanonicalEncoding(true, notesExpendable).toElement(value, tree);
+    }
+
+    private Element toElement(Object value, JsonNode tree) {
+        Cbor encoded = new Cbor(toBytes(normalize(value, tree)));
+        return new Element(encoded, hasNotes);
     }
 
     private static boolean isReadBack(TypeCodec codec, Object value, Cbor encoded) {
@@ -168,7 +188,15 @@ public final class CanonicalEncoding {
         if (keepsHeaders && encoded.has(InitialNotes.COMPLETE)) {
             result.putNull(InitialNotes.COMPLETE);
         }
-        return result.setAll(retained);
+        Set<String> expendable = notesExpendable ? WireNames.expendableComponentsOf(record.getClass()) : Set.of();
+        retained.forEach((name, content) -> {
+            if (expendable.contains(name)) {
+                hasNotes = true;
+                result.putNull(ReadabilityChecker.initialNoteOf(name));
+            }
+            result.set(name, content);
+        });
+        return result;
     }
 
     /** Returns whether the decoder would fill in {@code value} if the component at {@code index} were missing. */

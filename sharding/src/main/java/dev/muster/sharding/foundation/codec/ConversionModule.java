@@ -124,7 +124,7 @@ final class ConversionModule extends SimpleModule {
             Converter converter, Object supported, JavaType type, DeserializationContext context) throws IOException {
         try {
             Object value = converter.fromSupported(supported);
-            Decoded report = converter.keepsUnknownFields() ? Decoded.of(context) : null;
+            Decoded report = converter instanceof ProtobufConverter ? Decoded.of(context) : null;
             if (report != null) {
                 report.addMessage(value);
             }

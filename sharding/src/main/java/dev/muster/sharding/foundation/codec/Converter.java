@@ -43,11 +43,6 @@ interface Converter {
     /** Adds the descriptions of a Protobuf message; see {@link ProtobufPlaces}. */
     default void describeMessage(String place, Set<String> descriptions) {}
 
-    /** Returns whether values keep parts that their class does not know, as Protobuf messages do. */
-    default boolean keepsUnknownFields() {
-        return false;
-    }
-
     /**
      * Rejects a class that cannot be converted after all.
      *

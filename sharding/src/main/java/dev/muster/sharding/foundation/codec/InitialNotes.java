@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A note is a key with a null value, which every version of Muster skips, and drops when it rewrites a state.
  *
  * <pre>
- * "@language=": null, "language": "en"    the next component has its initial value
+ * "@language=": null, "language": "en"    the next component has its initial value, or is expendable
  * "@total=GCo": null                      an internal field, with its CBOR in Base64
  * "@index=": null                         an internal field that is left to the setters
  * "@=": null                              the writer has accounted for every field of this bean

@@ -57,6 +57,11 @@ public final class PresenceMarks extends BeanSerializerModifier {
         return Mappers.of(type).withModule(MARKING).writerFor(GenericRoot.declaredType(type));
     }
 
+    /** Returns a writer that also gives each expendable component the note that lets a reader ignore it. */
+    static ObjectWriter notingExpendable(ObjectWriter marking) {
+        return marking.withAttribute(PresenceMarks.class, true);
+    }
+
     /** Big numbers have tags of their own, and need no mark because they are never primitive. */
     static boolean isMarked(JsonParser in) throws IOException {
         NumberType number = in.currentToken().isNumeric() ? in.getNumberType() : null;
@@ -129,7 +134,7 @@ public final class PresenceMarks extends BeanSerializerModifier {
             int index = names.indexOf(plain.getName());
             // A writer for JSON or for a sent request is already in place.
             return index >= 0 && type.hasDefault(index) && plain.getClass() == BeanPropertyWriter.class
-                    ? new Marker(plain, index, type instanceof KotlinClass)
+                    ? new Marker(plain, index, type instanceof KotlinClass, true, false)
                     : plain;
         });
     }
@@ -142,9 +147,12 @@ public final class PresenceMarks extends BeanSerializerModifier {
         for (int index = 0; index < components.size(); index++) {
             String name = WireNames.nameOf(components.get(index));
             int defaultIndex = !owner.isRecord() && RecordLikeClass.of(owner).hasDefault(index) ? index : -1;
-            if (defaultIndex >= 0 || isAbsenceNull(components.get(index))) {
-                properties.replaceAll(
-                        plain -> plain.getName().equals(name) ? new Marker(plain, defaultIndex, false) : plain);
+            boolean isMarked = defaultIndex >= 0 || isAbsenceNull(components.get(index));
+            boolean isExpendable = WireNames.expendableComponentsOf(owner).contains(name);
+            if (isMarked || isExpendable) {
+                properties.replaceAll(plain -> plain.getName().equals(name)
+                        ? new Marker(plain, defaultIndex, false, isMarked, isExpendable)
+                        : plain);
             }
         }
         return properties;
@@ -212,21 +220,35 @@ public final class PresenceMarks extends BeanSerializerModifier {
         /** Evaluating a Kotlin default runs the constructor, which a write should not repeat for each {@code = null}. */
         private final boolean cachesDefault;
 
+        private final boolean isMarked;
+        private final boolean isExpendable;
+
         private volatile boolean defaultsToAbsent;
         private volatile boolean defaultsToEmpty;
 
-        Marker(BeanPropertyWriter plain, int defaultIndex, boolean cachesDefault) {
+        Marker(
+                BeanPropertyWriter plain,
+                int defaultIndex,
+                boolean cachesDefault,
+                boolean isMarked,
+                boolean isExpendable) {
             super(plain);
+            this.isMarked = isMarked;
+            this.isExpendable = isExpendable;
             this.cachesDefault = cachesDefault;
             this.defaultIndex = defaultIndex;
         }
 
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
-            if (defaultIndex >= 0 && InitialNotes.write(this, defaultIndex, owner, out, provider)) {
+            if (isExpendable && provider.getAttribute(PresenceMarks.class) != null) {
+                out.writeNullField(ReadabilityChecker.initialNoteOf(getName()));
+                super.serializeAsField(owner, out, provider);
+                return;
+            } else if (defaultIndex >= 0 && InitialNotes.write(this, defaultIndex, owner, out, provider)) {
                 return;
             }
-            if (out instanceof CBORGenerator cbor && needsMark(owner)) {
+            if (isMarked && out instanceof CBORGenerator cbor && needsMark(owner)) {
                 out.writeFieldName(getName());
                 cbor.writeTag(TAG);
                 serializeAsElement(owner, out, provider);

@@ -2,6 +2,7 @@ package dev.muster.sharding.foundation.codec;
 
 import com.fasterxml.jackson.databind.JavaType;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.GeneratedMessageLite;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes a generated Protobuf message as its own bytes, which include the fields that this release does not know. The
- * library is optional, so this class is loaded only when a type contains a message.
+ * library is optional, so this class is initialized only when a type contains a message.
  *
  * @param parser null if the class is not a generated message, so that the data would have to name the class
  */
@@ -35,7 +36,16 @@ record ProtobufConverter(Class<?> type, @Nullable Parser<?> parser) implements C
     public void requireUsable(String location) {
         if (parser == null) {
             throw new IllegalArgumentException(location + " cannot be serialized: " + type.getName()
-                    + " is not a generated Protobuf message; declare the generated class, or com.google.protobuf.Any");
+                    + " is not a generated Protobuf message; declare the generated class");
+        } else if (GeneratedMessageLite.class.isAssignableFrom(type)) {
+            throw new IllegalArgumentException(
+                    location + " cannot be serialized: " + type.getName()
+                            + " is generated for the lite runtime, so Muster cannot see the fields that another release adds."
+                            + " Generate it for the full runtime, or declare a conversion of it to byte[], which is not checked");
+        } else if (ProtobufDescriptors.hasUndeclaredAny(emptyMessage())) {
+            throw new IllegalArgumentException(location + " cannot be serialized: " + type.getName()
+                    + " is or contains a google.protobuf.Any, in which Muster cannot see the fields that another release"
+                    + " adds. Use a oneof, or declare a conversion of Any to byte[], which is not checked");
         }
     }
 
@@ -51,17 +61,15 @@ record ProtobufConverter(Class<?> type, @Nullable Parser<?> parser) implements C
 
     @Override
     public void describeMessage(String place, Set<String> descriptions) {
+        ProtobufDescriptors.describe(place, emptyMessage(), descriptions);
+    }
+
+    private Object emptyMessage() {
         try {
-            ProtobufDescriptors.describe(
-                    place, Objects.requireNonNull(parser).parsePartialFrom(new byte[0]), descriptions);
+            return Objects.requireNonNull(parser).parsePartialFrom(new byte[0]);
         } catch (InvalidProtocolBufferException impossible) {
             throw new AssertionError("no bytes are a partial message of every type", impossible);
         }
-    }
-
-    @Override
-    public boolean keepsUnknownFields() {
-        return true;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.codec;
 
+import com.google.protobuf.Any;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
@@ -7,6 +8,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.muster.sharding.foundation.schema.ProtobufSchema;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -16,12 +18,18 @@ import java.util.function.Consumer;
 final class ProtobufDescriptors {
     private ProtobufDescriptors() {}
 
-    /** Adds the descriptions of a {@link ProtobufSchema} for a message. One of the lite runtime has none. */
+    /** Adds the descriptions of a {@link ProtobufSchema} for a message. */
     static void describe(String place, Object defaultInstance, Set<String> lines) {
-        if (defaultInstance instanceof Message message) {
-            lines.add(place + " " + message.getDescriptorForType().getFullName());
-            describe(message.getDescriptorForType(), lines);
-        }
+        Descriptor message = ((Message) defaultInstance).getDescriptorForType();
+        lines.add(place + " " + message.getFullName());
+        describe(message, lines);
+    }
+
+    /** Returns whether a message is or contains an {@code Any}, for which the application has declared no conversion. */
+    static boolean hasUndeclaredAny(Object defaultInstance) {
+        Set<String> lines = new HashSet<>();
+        describe("", defaultInstance, lines);
+        return lines.contains("google.protobuf.Any 2 bytes") && Converters.find(Any.class) instanceof ProtobufConverter;
     }
 
     private static void describe(Descriptor message, Set<String> lines) {
@@ -55,7 +63,7 @@ final class ProtobufDescriptors {
         choice.getValues().forEach(value -> lines.add(name + " " + value.getNumber() + " constant"));
     }
 
-    /** Reports each field and constant in a message, at any depth, that its descriptor lacks. */
+    /** Reports each field and constant in a message, at any depth, that its descriptor neither has nor reserves. */
     static void findUnknown(Object value, Consumer<UnreadComponent> found) {
         if (value instanceof Message message) {
             findInUnknownFields(message, found);
@@ -64,7 +72,13 @@ final class ProtobufDescriptors {
             repeated.forEach(element -> findUnknown(element, found));
         } else if (value instanceof EnumValueDescriptor constant
                 && constant.getType().findValueByNumber(constant.getNumber()) == null) {
-            found.accept(ProtobufSchema.componentOf(constant.getType().getFullName(), "" + constant.getNumber()));
+            reportConstant(constant.getType(), constant.getNumber(), found);
+        }
+    }
+
+    private static void reportConstant(EnumDescriptor choice, int number, Consumer<UnreadComponent> found) {
+        if (!choice.isReservedNumber(number)) {
+            found.accept(ProtobufSchema.componentOf(choice.getFullName(), "" + number));
         }
     }
 
@@ -75,9 +89,8 @@ final class ProtobufDescriptors {
             FieldDescriptor field = descriptor.findFieldByNumber(number);
             if (field != null && field.getJavaType() == FieldDescriptor.JavaType.ENUM) {
                 content.getVarintList()
-                        .forEach(constant -> found.accept(
-                                ProtobufSchema.componentOf(field.getEnumType().getFullName(), "" + constant)));
-            } else {
+                        .forEach(constant -> reportConstant(field.getEnumType(), constant.intValue(), found));
+            } else if (!descriptor.isReservedNumber(number)) {
                 found.accept(ProtobufSchema.componentOf(descriptor.getFullName(), "" + number));
             }
         });

@@ -12,6 +12,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.sharding.classfile.RecordCode;
 import dev.muster.sharding.foundation.codec.ReadBackComparison.Difference;
 import dev.muster.sharding.foundation.codec.RecordDeserializer.Mode;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
@@ -21,10 +22,13 @@ import java.lang.reflect.Modifier;
 import java.net.URI;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +51,7 @@ public final class TypeCodec {
     private volatile @Nullable ObjectReader reader;
     private volatile @Nullable ObjectWriter markingWriter;
     private volatile @Nullable Boolean hasBeans;
+    private volatile @Nullable Boolean hasMessages;
     private volatile @Nullable Boolean hasSortedParts;
     private volatile @Nullable PlainValues plainValues;
     private volatile @Nullable PlainDecoder plainDecoder;
@@ -107,15 +112,41 @@ public final class TypeCodec {
         return encode(writer(), value, Integer.MAX_VALUE);
     }
 
-    /** Encodes a value with its {@link PresenceMarks}, for a reader that does not know the writer's schema. */
+    /** Encodes a request with its {@link PresenceMarks}, for a reader that does not know the writer's schema. */
     public Cbor encodeWithMarks(Object request) {
-        ObjectWriter cached = markingWriter;
+        Cbor encoded = encodeChecked(markingWriter(), request);
+        return hasMessages() ? withHeader(true, encoded) : encoded;
+    }
+
+    /** Encodes the value of a cell, a register or a topic for {@link #decodeWhole}. No contract has its schema. */
+    public Cbor encodeShared(Object value) {
+        return withHeader(true, encodeChecked(PresenceMarks.notingExpendable(markingWriter()), value));
+    }
+
+    /** Encodes the element of a replicated set for {@link #decodeWhole}, with the {@link CanonicalEncoding}. */
+    public Cbor encodeElement(Object value) {
+        CanonicalEncoding.Element element = CanonicalEncoding.encodeElement(this, value);
+        return withHeader(element.hasNotes(), element.cbor());
+    }
+
+    private Cbor encodeChecked(ObjectWriter objectWriter, Object value) {
+        Cbor encoded = requireSameOrder(value, encode(objectWriter, value, MAX_UNVERIFIED_BYTES));
+        return hasBeans() ? requireReadBackWhole(value, encoded) : encoded;
+    }
+
+    private Cbor withHeader(boolean isMarked, Cbor encoded) {
+        return WriterHeader.prepend(
+                isMarked, hasMessages() ? read("", encoded).findUnknownFields() : List.of(), encoded);
+    }
+
+    private boolean hasMessages() {
+        Boolean cached = hasMessages;
         if (cached == null) {
-            cached = PresenceMarks.writerFor(type);
-            markingWriter = cached;
+            cached = SchemaDescriber.contains(
+                    type, part -> Converters.find(part) instanceof ProtobufConverter, new HashSet<>());
+            hasMessages = cached;
         }
-        Cbor encoded = requireSameOrder(request, encode(cached, request, MAX_UNVERIFIED_BYTES));
-        return hasBeans() ? requireReadBackWhole(request, encoded) : encoded;
+        return cached;
     }
 
     /**
@@ -250,28 +281,75 @@ public final class TypeCodec {
     }
 
     /**
-     * Is like {@link #decode}, but ignores only components that are empty or declared as dropped.
+     * Is like {@link #decode}, but ignores only what is empty, expendable or dropped, and the Protobuf fields that the
+     * writer did not know either.
      *
-     * @param isCanonical whether the bytes are a {@link CanonicalEncoding}, which omits the empty components
-     * @throws ReleaseMismatchException if another component has a value
+     * @throws ReleaseMismatchException if anything else would be lost
      */
-    public @Nullable Object decodeWhole(Cbor encoded, boolean isCanonical) {
+    public @Nullable Object decodeWhole(Cbor encoded, Origin origin) {
         Decoded decoded = read("", encoded);
-        Optional<UnreadComponent> unread = decoded.findIgnored(ignored -> (isCanonical || ignored.hasValue())
-                && !WireNames.droppedComponentsOf(ignored.owner())
-                        .contains(ignored.component().name()));
-        if (unread.isPresent()) {
-            throw new ReleaseMismatchException("another release has stored a value in the component "
-                    + unread.get().name() + " of " + unread.get().recordName()
-                    + ", which this release lacks; retry on that release, or "
-                    + unread.get().dropRemedy());
+        WriterHeader header = WriterHeader.of(encoded);
+        // The canonical encoding omits the empty components.
+        boolean isCanonical = origin == Origin.SET || (origin == Origin.REGISTER && !header.isMarked());
+        Optional<String> loss = decoded.findIgnored(ignored -> (isCanonical || ignored.hasValue())
+                        && !WireNames.droppedComponentsOf(ignored.owner())
+                                .contains(ignored.component().name()))
+                .or(() -> header.isMarked() || origin == Origin.SET
+                        ? findWritersField(decoded, header)
+                        : Optional.empty())
+                .map(unread -> "another release has stored a value in the component " + unread.name() + " of "
+                        + unread.recordName() + ", which this release lacks; retry on that release, or "
+                        + unread.dropRemedy())
+                .or(decoded::change);
+        if (loss.isPresent()) {
+            throw new ReleaseMismatchException(loss.get());
         }
         return decoded.valueEvenIfPartial();
     }
 
-    /** Returns whether equal values are certain to have one {@link CanonicalEncoding}, whichever release wrote them. */
-    public boolean encodesEqualValuesAlike() {
-        return !SchemaDescriber.contains(type, TypeCodec::hasOwnEquality, new HashSet<>());
+    /** Where a value for {@link #decodeWhole} comes from, which determines how 439c92586 has encoded it. */
+    public enum Origin {
+        CELL_OR_TOPIC,
+        REGISTER,
+        SET
+    }
+
+    /** Returns a Protobuf field or constant that the writer knew, and this release neither has nor reserves. */
+    private static Optional<UnreadComponent> findWritersField(Decoded decoded, WriterHeader header) {
+        return decoded.findUnknownFields().stream()
+                .filter(field -> !header.isForeign(field))
+                .findFirst();
+    }
+
+    /** Returns whether equal values can differ in their {@link CanonicalEncoding}. */
+    public boolean hasOwnEquality() {
+        return SchemaDescriber.contains(type, TypeCodec::hasOwnEquality, new HashSet<>());
+    }
+
+    /**
+     * Creates a test of whether a set may have an element that another release has encoded otherwise than this one
+     * would. The greatest element suffices, because a {@link WriterHeader} sorts after all records and collections.
+     */
+    public Predicate<byte[]> createAliasTest() {
+        boolean mayAdjust = SchemaDescriber.contains(type, part -> mayAdjust(part.getRawClass()), new HashSet<>());
+        return greatest -> mayAdjust || WriterHeader.of(new Cbor(greatest)).isMarked();
+    }
+
+    /** Returns whether decoding may fill in, change or ignore a component. */
+    private static boolean mayAdjust(Class<?> raw) {
+        if (!WireNames.droppedComponentsOf(raw).isEmpty() || hasExpendable(raw)) {
+            return true;
+        } else if (raw.isRecord()) {
+            return !RecordCode.keepsArguments(raw);
+        }
+        return BeanClass.isBean(raw)
+                || (Component.isRecordLike(raw)
+                        && IntStream.range(0, Component.listOf(raw).size())
+                                .anyMatch(RecordLikeClass.of(raw)::hasDefault));
+    }
+
+    private static boolean hasExpendable(Class<?> raw) {
+        return !WireNames.expendableComponentsOf(raw).isEmpty();
     }
 
     /** A URI ignores the case of some parts. The {@code equals} that the compiler gives a record is final. */
@@ -279,7 +357,6 @@ public final class TypeCodec {
         Class<?> raw = part.getRawClass();
         return raw == URI.class
                 || Converters.find(part) != null
-                || !WireNames.droppedComponentsOf(raw).isEmpty()
                 || ((raw.isRecord() || BeanClass.isBean(raw))
                         && Stream.of(raw.getMethods())
                                 .anyMatch(method -> method.getName().equals("equals")
@@ -405,6 +482,13 @@ public final class TypeCodec {
             // Two elements of a set become one if they differ only in that the other has null there.
             loss = readExactly("", encoded).change();
         }
+        if (loss.isEmpty() && hasMessages()) {
+            WriterHeader header = WriterHeader.of(encoded);
+            loss = findWritersField(decoded, header)
+                    .filter(field -> header.isMarked())
+                    .map(field -> "it has a value in " + field.name() + " of " + field.recordName()
+                            + ", which only another release reads");
+        }
         if (loss.isPresent()) {
             throw new ReleaseMismatchException(description + " cannot be decoded: " + loss.get());
         }
@@ -452,6 +536,15 @@ public final class TypeCodec {
         if (cached == null) {
             cached = Mappers.of(type).wire().writerFor(GenericRoot.declaredType(type));
             writer = cached;
+        }
+        return cached;
+    }
+
+    private ObjectWriter markingWriter() {
+        ObjectWriter cached = markingWriter;
+        if (cached == null) {
+            cached = PresenceMarks.writerFor(type);
+            markingWriter = cached;
         }
         return cached;
     }

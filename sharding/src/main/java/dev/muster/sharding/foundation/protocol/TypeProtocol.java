@@ -139,10 +139,15 @@ public final class TypeProtocol {
         protocolLines.addAll(protobufLines);
     }
 
-    private List<String> describeProtobuf() {
+    private ProtobufPlaces placesInStoredData() {
         ProtobufPlaces places = new ProtobufPlaces();
         events.forEachVersion((version, type) -> places.add("event:" + version, type));
         states.forEachVersion((version, type) -> places.add("state:" + version, type));
+        return places;
+    }
+
+    private List<String> describeProtobuf() {
+        ProtobufPlaces places = placesInStoredData();
         for (RequestType type : requests.all()) {
             places.add("request:" + type.name(), type.request().type());
             places.add("reply:" + type.name(), type.reply().type());
@@ -194,6 +199,7 @@ public final class TypeProtocol {
         protocolLines.stream()
                 .filter(line -> EntitySchema.subjectOf(line).matches("(earlier )?(event .*|state)"))
                 .forEach(lines::add);
+        lines.addAll(placesInStoredData().toLines(name));
         return List.copyOf(lines);
     }
 

@@ -9,6 +9,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.TypeCodec;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -75,8 +76,9 @@ public final class EntityTopic<T> implements Topic<T> {
 
     @Override
     public CompletionStage<Void> publish(T message) {
-        Cbor encoded =
-                messageType.codec().encode(type.cast(Objects.requireNonNull(message, "the message must not be null")));
+        Cbor encoded = messageType
+                .codec()
+                .encodeShared(type.cast(Objects.requireNonNull(message, "the message must not be null")));
         if (encoded.size() > MAX_MESSAGE_BYTES) {
             throw new UnserializableMessage("a message to the topic [" + name() + "] has " + encoded.size()
                     + " bytes, more than the limit of " + MAX_MESSAGE_BYTES);
@@ -101,12 +103,12 @@ public final class EntityTopic<T> implements Topic<T> {
     private Update<T> decode(FeedPosition position, EncodedValue encoded) {
         try {
             Object message = encoded.name().equals(messageType.name())
-                    ? messageType.codec().decode(encoded.cbor())
+                    ? messageType.codec().decodeWhole(encoded.cbor(), TypeCodec.Origin.CELL_OR_TOPIC)
                     : null;
             if (message != null) {
                 return new Update.Item<>(position, type.cast(message));
             }
-        } catch (UnserializableMessage unreadable) {
+        } catch (UnserializableMessage | ReleaseMismatchException unreadable) {
             // The gap reports it.
         }
         return new Update.Gap<>(position, Update.GapReason.UNREADABLE);
