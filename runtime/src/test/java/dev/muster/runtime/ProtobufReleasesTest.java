@@ -2,19 +2,26 @@ package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.DoubleValue;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Int64Value;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.muster.runtime.store.StoreReaders;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.bridge.startup.UnreadValueSearch;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +68,68 @@ class ProtobufReleasesTest {
 
         Replaced() {
             super(new State(List.of()));
+        }
+    }
+
+    @Wire("Watch")
+    static final class OldWatch extends EventSourcedEntity<OldWatch, OldWatch.State, OldWatch.Ticked> {
+        record State(Int64Value time) {}
+
+        record Ticked() {}
+
+        record Tick() implements Request<OldWatch, Void> {}
+
+        OldWatch() {
+            super(new State(Int64Value.of(0)));
+            on(Tick.class, tick -> persist(new Ticked()).thenDone());
+        }
+
+        @Override
+        protected State apply(State state, Ticked event) {
+            return state;
+        }
+    }
+
+    @Wire("Watch")
+    static final class NewWatch extends EventSourcedEntity<NewWatch, NewWatch.State, NewWatch.Ticked> {
+        record State(Duration time) {}
+
+        record Ticked() {}
+
+        record Tick() implements Request<NewWatch, Void> {}
+
+        NewWatch() {
+            super(new State(Duration.getDefaultInstance()));
+            on(Tick.class, tick -> persist(new Ticked()).thenDone());
+        }
+
+        @Override
+        protected State apply(State state, Ticked event) {
+            return new State(WITH_NANOS);
+        }
+    }
+
+    @Test
+    @Tag("real-time")
+    @Tag("extended")
+    void the_dry_run_counts_a_field_in_a_snapshot_whose_events_are_deleted() {
+        EntitySettings trimming = EntitySettings.defaults().withSnapshotEvery(2).withKeptEvents(0);
+        node().entity(OldWatch.class, OldWatch::new, trimming).start().close();
+        try (Node node = node().entity(NewWatch.class, NewWatch::new, trimming).start()) {
+            await().atMost(1, TimeUnit.MINUTES).until(() -> {
+                node.entity(NewWatch.class, "a").await(new NewWatch.Tick());
+                List<Object> first = new ArrayList<>();
+                StoreReaders.openView(node.system()).replay("Watch|a", 1, 1, first::add);
+                return first.isEmpty();
+            });
+        }
+
+        try (Node node = node().entity(OldWatch.class, OldWatch::new, trimming).start()) {
+            UnreadValueSearch search =
+                    new UnreadValueSearch(node.system(), "Watch", () -> StoreReaders.openView(node.system()));
+
+            assertThat(search.search(null).rows())
+                    .containsExactly(new UnreadValueSearch.Row("a", "google.protobuf.Int64Value.#2", 1));
         }
     }
 

@@ -3,17 +3,22 @@ package dev.muster.sharding.bridge.startup;
 import dev.muster.sharding.cluster.release.ReleaseManager;
 import dev.muster.sharding.core.storage.EntityGenerations;
 import dev.muster.sharding.core.storage.StoredEvent;
+import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
 import dev.muster.sharding.foundation.protocol.RolloutGuard;
+import dev.muster.sharding.foundation.protocol.SnapshotSchema;
 import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.schema.Waiver;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -76,27 +81,44 @@ public final class UnreadValueSearch {
     private Map<String, Long> countValues(String persistenceId, String id) {
         Map<String, Long> counts = new TreeMap<>();
         if (!protocol.isEventSourced()) {
-            scanner.readState(persistenceId).ifPresent(stored -> count(id, stored.state(), counts));
+            scanner.readState(persistenceId)
+                    .ifPresent(stored -> count(id, protocol.readWithoutUpcast(stored.state()), counts));
             return counts;
         }
         long highestNr = scanner.readHighestSequenceNr(persistenceId);
-        for (long from = EntityGenerations.generationStart(highestNr) + 1;
-                from <= highestNr;
-                from += SEQUENCE_NRS_PER_READ) {
+        long firstNr = EntityGenerations.generationStart(highestNr) + 1;
+        AtomicBoolean hasFirstEntry = new AtomicBoolean();
+        for (long from = firstNr; from <= highestNr; from += SEQUENCE_NRS_PER_READ) {
             Map<Long, EncodedValue> events = new TreeMap<>(); // A read may be retried.
             scanner.replayRange(persistenceId, from, Math.min(highestNr, from + SEQUENCE_NRS_PER_READ - 1), entry -> {
+                hasFirstEntry.compareAndSet(false, entry.sequenceNr() == firstNr);
                 if (entry.payload() instanceof StoredEvent stored) {
                     events.put(entry.sequenceNr(), stored.event());
                 }
             });
-            events.values().forEach(event -> count(id, event, counts));
+            events.values().forEach(event -> count(id, protocol.readWithoutUpcast(event), counts));
+        }
+        if (!hasFirstEntry.get() && rollout.unreadValues().hasNewerFields()) {
+            readSnapshot(id, firstNr).ifPresent(state -> count(id, protocol.decodeState(state), counts));
         }
         return counts;
     }
 
-    private void count(String id, EncodedValue stored, Map<String, Long> counts) {
+    /** Returns the snapshot that replaces deleted events. Its fingerprint does not cover the fields of Protobuf messages. */
+    private Optional<EncodedValue> readSnapshot(String id, long firstNr) {
+        return TypeStorage.snapshotIdsOf(protocol.name(), id).stream()
+                .flatMap(snapshotId -> scanner.readLatestSnapshot(snapshotId).stream())
+                .filter(snapshot -> snapshot.metadata().sequenceNr() >= firstNr
+                        && snapshot.snapshot() instanceof StoredState stored
+                        && protocol.snapshotSchema().usabilityOf(stored.state(), TypeStorage.fingerprintOf(snapshot))
+                                != SnapshotSchema.Usability.UNUSABLE)
+                .max(Comparator.comparingLong(snapshot -> snapshot.metadata().sequenceNr()))
+                .map(snapshot -> ((StoredState) snapshot.snapshot()).state());
+    }
+
+    private void count(String id, Decoded stored, Map<String, Long> counts) {
         rollout.unreadValues()
-                .count(protocol, id, protocol.readWithoutUpcast(stored))
+                .count(protocol, id, stored)
                 .forEach((component, count) ->
                         counts.merge(component.recordName() + "." + component.name(), (long) count, Long::sum));
     }

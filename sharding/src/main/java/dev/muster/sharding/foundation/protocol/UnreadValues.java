@@ -171,9 +171,12 @@ public final class UnreadValues {
                                 && !protocol.schema().isCurrentVersion(known.storedName())));
     }
 
-    /** A component that the history lacks belongs to a member whose schema this node has not read yet. */
+    /**
+     * A component that the history lacks belongs to a member whose schema this node has not read yet. It can also be from
+     * a type with the same name that stood in this place, which the lines of 439c92586 do not show.
+     */
     private boolean isOfUnknownRelease(TypeProtocol protocol, UnreadComponent component) {
-        return isRolloutInProgress.getAsBoolean()
+        return (isRolloutInProgress.getAsBoolean() || protocol.schema().hasInNamesake(component))
                 && protocol.schema().isCurrentVersion(component.storedName())
                 && !history.removed().contains(component)
                 && !protocol.schema().declaresDropOf(component);

@@ -143,6 +143,11 @@ public final class EntitySchema {
         return numbered == null ? this : numbered;
     }
 
+    /** Returns whether another record with the same name has a component that one of them lacks. */
+    public boolean hasInNamesake(UnreadComponent component) {
+        return recordVariants(component.recordName()).stream().anyMatch(other -> other.containsKey(component.name()));
+    }
+
     public List<String> numberMarks() {
         return numberMarks;
     }

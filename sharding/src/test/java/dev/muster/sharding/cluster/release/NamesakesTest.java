@@ -10,9 +10,11 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Wire;
+import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.protocol.RolloutGuard;
 import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.sharding.foundation.protocol.UnreadValues;
 import dev.muster.sharding.foundation.protocol.UpcastRegistry;
 import java.nio.file.Path;
 import java.util.List;
@@ -112,6 +114,41 @@ class NamesakesTest {
         protected Wide.Total apply(Wide.Total total, Added event) {
             return total;
         }
+    }
+
+    @Wire("Till")
+    static final class Till extends DurableEntity<Till, Till.State> {
+        record State(Wide.Total today, Narrow.Total before) {}
+
+        Till() {
+            super(new State(null, null));
+        }
+    }
+
+    @Wire("Till")
+    static final class SwappedTotals extends DurableEntity<SwappedTotals, SwappedTotals.State> {
+        record State(Narrow.Total today, Wide.Total before) {}
+
+        SwappedTotals() {
+            super(new State(null, null));
+        }
+    }
+
+    @Test
+    void a_swap_that_a_contract_without_numbers_hides_leaves_the_values_unread() {
+        TypeProtocol old = protocolOf(Till.class);
+        TypeProtocol next = protocolOf(SwappedTotals.class);
+        ReleaseContract unnumbered = ReleaseContract.parse(contractOf(Till.class).toText().stream()
+                .filter(line -> line.startsWith("= "))
+                .toList());
+        UnreadValues unread = new RolloutGuard().unreadValues();
+        unread.update(unnumbered.componentHistory(next), List.of());
+
+        EncodedValue stored = old.encodeState(new Till.State(new Wide.Total(5, 2), new Narrow.Total(1)));
+
+        assertThat(unread.find(old, "a", old.decodeState(stored))).isEmpty();
+        assertThatThrownBy(() -> unread.requireWhole(next, "a", next.decodeState(stored)))
+                .hasMessageContaining("component fees of Total");
     }
 
     @Test
