@@ -486,6 +486,7 @@
               dev.muster.membership.record,
               dev.muster.membership.resolver,
               dev.muster.membership.retry,
+              dev.muster.membership.risk,
               dev.muster.membership.rules,
               dev.muster.membership.store,
               dev.muster.membership.swim,

@@ -4,7 +4,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.cassandra.CassandraSettings;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
-import dev.muster.runtime.config.ConfigWarnings;
+import dev.muster.runtime.config.Findings;
+import dev.muster.runtime.config.IneffectiveSettings;
 import dev.muster.runtime.config.SettingsReader;
 import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.runtime.startup.StartupPlan;
@@ -28,20 +29,24 @@ public final class TestSettingsReader {
                 .filter(option -> option.startsWith("-D"))
                 .map(option -> option.substring(2).split("=", 2))
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+        Findings findings = new Findings();
         Config merged = SettingsReader.fromClassPath()
                 .merge(
                         ConfigFactory.parseMap(Map.of("muster.cluster-name", "shop")),
                         StartupPlan.splitContactPoints(ConfigFactory.parseMap(properties)),
-                        environment);
+                        environment,
+                        findings);
         NodeSettings settings = SettingsReader.read(merged, null);
         if (settings.storage().store() == NodeSettings.Storage.Store.POSTGRESQL) {
             PostgresqlSettings.from(merged, null);
         } else {
             CassandraSettings.from(merged);
         }
-        ConfigWarnings.forSettings(settings).forEach(sentence -> {
-            throw new IllegalArgumentException(sentence);
-        });
+        IneffectiveSettings.checkNetwork(settings, findings);
+        IneffectiveSettings.checkStore(settings, merged, false, findings);
+        if (!findings.risks().isEmpty() || !findings.warnings().isEmpty()) {
+            throw new IllegalArgumentException(findings.risks() + " " + findings.warnings());
+        }
         return settings;
     }
 }

@@ -54,7 +54,8 @@ public final class CronSchedule {
 
     /**
      * Returns a schedule that sends no request while the previous one is unanswered, or its workflow has not ended. Only
-     * the latest occurrence waits, and is sent a few seconds after that. By default, every occurrence is sent.
+     * the latest occurrence waits, and is sent a few seconds after that. By default, every occurrence is sent. A
+     * node refuses this for an entity type that stores nothing.
      */
     public CronSchedule withoutBacklog() {
         return new CronSchedule(definition.withoutBacklog());

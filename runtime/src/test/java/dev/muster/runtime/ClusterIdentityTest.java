@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -105,6 +107,50 @@ class ClusterIdentityTest {
                 assertThat(staging.membership().members()).hasSize(1);
                 assertThat(add(staging)).isEqualTo(1);
             }
+        }
+    }
+
+    @Test
+    void a_node_does_not_form_a_second_cluster_beside_a_namesake_with_another_store() throws IOException {
+        try (Node running = shop().data(folder.resolve("right")).start()) {
+            Node.Builder misconfigured = beside(running, shop().data(folder.resolve("wrong")));
+
+            assertThatThrownBy(misconfigured::start)
+                    .isInstanceOf(StartFailure.class)
+                    .hasMessageContainingAll("keeps its events in the journal", "contact-with-another-store");
+            misconfigured
+                    .settings(Map.of("muster.accepted-risks", "contact-with-another-store"))
+                    .start()
+                    .close();
+        }
+    }
+
+    @Test
+    void the_first_node_with_a_store_does_not_start_beside_members_without_one() throws IOException {
+        try (Node running = Node.named("shop").entity(Echo.class, Echo::new).start()) {
+            Node.Builder withStore =
+                    beside(running, shop().entity(Echo.class, Echo::new).data(folder));
+
+            assertThatThrownBy(withStore::start)
+                    .isInstanceOf(StartFailure.class)
+                    .hasMessageContaining("the running members of its cluster, such as "
+                            + running.self().node().address() + ", have none");
+        }
+    }
+
+    private static Node.Builder beside(Node running, Node.Builder next) throws IOException {
+        try (ServerSocket free = new ServerSocket(0)) {
+            return next.port(free.getLocalPort())
+                    .seeds(running.self().node().address(), "127.0.0.1:" + free.getLocalPort())
+                    .initialNodes(1);
+        }
+    }
+
+    static final class Echo extends Entity<Echo> {
+        record Ping() implements Request<Echo, Void> {}
+
+        Echo() {
+            on(Ping.class, ping -> done());
         }
     }
 

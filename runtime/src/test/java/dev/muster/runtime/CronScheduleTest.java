@@ -1,13 +1,13 @@
 package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.schedule.Schedules;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Workflow;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,24 +64,11 @@ class CronScheduleTest {
         }
     }
 
-    /** Stores nothing, and takes 22 minutes for a request. */
     static final class Sweeper extends Entity<Sweeper> {
-        record Sweep(String time) implements Request<Sweeper, Boolean> {}
+        record Sweep() implements Request<Sweeper, Void> {}
 
-        record Finish() implements Request<Sweeper, Void> {}
-
-        private final Waiting<Boolean> callers = new Waiting<>();
-
-        Sweeper(List<String> runs) {
-            on(Sweep.class, sweep -> {
-                runs.add(sweep.time());
-                timers().after("finish", Duration.ofMinutes(22), new Finish());
-                return replyLater(callers);
-            });
-            on(Finish.class, finish -> {
-                callers.replyAll(true);
-                return done();
-            });
+        Sweeper() {
+            on(Sweep.class, sweep -> done());
         }
     }
 
@@ -91,9 +78,7 @@ class CronScheduleTest {
     }
 
     private Node.Builder withoutJob() {
-        return Node.named("jobs")
-                .entity(Report.class, () -> new Report(runs))
-                .entity(Sweeper.class, () -> new Sweeper(runs));
+        return Node.named("jobs").entity(Report.class, () -> new Report(runs)).entity(Sweeper.class, Sweeper::new);
     }
 
     private Node.Builder node() {
@@ -101,7 +86,7 @@ class CronScheduleTest {
     }
 
     private static Node.Builder withYearlySchedule(Node.Builder node) {
-        return node.schedule("yearly", "0 0 1 7 *", ZoneOffset.UTC, Sweeper.class, "s", new Sweeper.Finish());
+        return node.schedule("yearly", "0 0 1 7 *", ZoneOffset.UTC, Sweeper.class, "s", new Sweeper.Sweep());
     }
 
     private static CronSchedule everyFiveMinutes(Function<ZonedDateTime, Job.Run> request) {
@@ -159,7 +144,9 @@ class CronScheduleTest {
         Report.Plan plan = new Report.Plan("always", 0);
         Request<Report, ?> request = waitsForEnd ? Report.run(plan) : Report.start(plan);
         try (ApplicationKit app = ApplicationKit.of(
-                node().schedule("nightly", "0 3 * * *", ZoneOffset.UTC, Report.class, "r", request), 1)) {
+                node().schedule(CronSchedule.of(
+                        "nightly", "0 3 * * *", ZoneOffset.UTC, Report.class, time -> "r", time -> request)),
+                1)) {
             app.advance(Duration.ofDays(1));
             assertThat(warnings.messages()).isEmpty();
 
@@ -193,25 +180,38 @@ class CronScheduleTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void without_a_backlog_a_slow_job_does_not_overlap_itself(boolean isWorkflow) {
-        Function<ZonedDateTime, String> clock = time -> time.toLocalTime().toString();
-        CronSchedule slow = isWorkflow
-                ? CronSchedule.of(
-                        "slow",
-                        "*/5 * * * *",
+    @Test
+    void without_a_backlog_a_job_must_store_its_progress() {
+        CronSchedule sweep = CronSchedule.of(
+                "sweep", "*/5 * * * *", ZoneOffset.UTC, Sweeper.class, time -> "s", time -> new Sweeper.Sweep());
+
+        assertThatThrownBy(() -> ApplicationKit.of(node().schedule(sweep.withoutBacklog()), 1))
+                .hasMessageContainingAll("[sweep]", "Sweeper stores nothing", "workflow");
+    }
+
+    @Test
+    void a_schedule_must_not_start_the_same_workflow_each_time() {
+        Node.Builder nightly = node().schedule(
+                        "nightly",
+                        "@daily",
                         ZoneOffset.UTC,
                         Report.class,
-                        clock,
-                        time -> Report.run(new Report.Plan(clock.apply(time), 21)))
-                : CronSchedule.of(
-                        "slow",
-                        "*/5 * * * *",
-                        ZoneOffset.UTC,
-                        Sweeper.class,
-                        time -> "s",
-                        time -> new Sweeper.Sweep(clock.apply(time)));
+                        "report",
+                        Report.start(new Report.Plan("", 0)));
+
+        assertThatThrownBy(() -> ApplicationKit.of(nightly, 1)).hasMessageContainingAll("[nightly]", "runs only once");
+    }
+
+    @Test
+    void without_a_backlog_a_slow_workflow_does_not_overlap_itself() {
+        Function<ZonedDateTime, String> clock = time -> time.toLocalTime().toString();
+        CronSchedule slow = CronSchedule.of(
+                "slow",
+                "*/5 * * * *",
+                ZoneOffset.UTC,
+                Report.class,
+                clock,
+                time -> Report.run(new Report.Plan(clock.apply(time), 21)));
         try (ApplicationKit app = ApplicationKit.of(node().schedule(slow.withoutBacklog()), 1)) {
             app.advance(Duration.ofMinutes(40));
 

@@ -1,9 +1,9 @@
 package dev.muster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.spi.ILoggingEvent;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.runtime.node.MusterVersion;
 import java.nio.file.Path;
@@ -23,21 +23,17 @@ class NodeLogTest {
     private Path data;
 
     @Test
-    void a_misspelled_system_property_causes_a_warning_and_the_node_starts() {
+    void a_misspelled_system_property_stops_the_start() {
         System.setProperty("muster.join-timeuot", "5s");
         ConfigFactory.invalidateCaches();
         try {
-            Node.named("demo").start().close();
+            assertThatThrownBy(() -> Node.named("demo").start().close())
+                    .isInstanceOf(StartFailure.class)
+                    .hasMessageContainingAll("muster.join-timeuot matches no", "write muster.join-timeout");
         } finally {
             System.clearProperty("muster.join-timeuot");
             ConfigFactory.invalidateCaches();
         }
-
-        assertThat(log.events())
-                .filteredOn(line -> line.getLevel().equals(Level.WARN))
-                .extracting(ILoggingEvent::getFormattedMessage)
-                .containsOnlyOnce("The system property muster.join-timeuot matches no Muster setting; did you "
-                        + "mean muster.join-timeout?");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.muster.sharding;
 import static dev.muster.sharding.WorkflowStep.END;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Note;
@@ -471,23 +472,22 @@ class WorkflowReleasesTest {
         assertThat(flow.text()).isEqualTo(expected);
     }
 
-    @ParameterizedTest
-    @CsvSource({"false, 1", "true, 0"})
-    void a_conditional_decision_gets_a_warning_unless_it_names_the_next_step(boolean hasNext, int warnings) {
-        try (CapturedLog log = new CapturedLog()) {
-            Harness flow = new Harness(w -> {
-                WorkflowStep<Plan, ?> review =
-                        w.waitForAny("audit", w.signal(Note.class).next(END)).when(plan -> false);
-                if (hasNext) {
-                    review.next("pay");
-                }
-                marking(w, "pay");
-            });
+    @Test
+    void a_conditional_decision_is_refused_unless_it_names_the_next_step() {
+        assertThatThrownBy(() -> withConditionalDecision(false))
+                .hasMessageContainingAll("[audit] of Scripted selects the next step", "continue at [pay]");
+        assertThat(withConditionalDecision(true).text()).isEqualTo("pay");
+    }
 
-            assertThat(flow.text()).isEqualTo("pay");
-            assertThat(log.containing("[audit] of Scripted selects the next step"))
-                    .hasSize(warnings);
-        }
+    private Harness withConditionalDecision(boolean hasNext) {
+        return new Harness(w -> {
+            WorkflowStep<Plan, ?> review =
+                    w.waitForAny("audit", w.signal(Note.class).next(END)).when(plan -> false);
+            if (hasNext) {
+                review.next("pay");
+            }
+            marking(w, "pay");
+        });
     }
 
     @Test

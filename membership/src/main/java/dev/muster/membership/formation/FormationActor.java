@@ -291,6 +291,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     /** An isolated node suspects no one, so it would otherwise wait forever for a cluster that has died. */
     private Behavior<Command> reportPeers() {
         dependencies.downing().setLeaselessPeers(AdvertisedState.findLeaseless(peers));
+        dependencies.status().setPeers(peers);
         return execute(protocol.onPeersChanged(nowNanos(), isolation == Isolation.ISOLATED ? new TreeMap<>() : peers));
     }
 
@@ -339,6 +340,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
     public void formCluster(FormationOutput.Form output) {
         log().info("Forming new cluster [{}]", Long.toHexString(output.clusterId()));
         join = null;
+        dependencies.status().markFormed();
         dependencies.cluster().join(dependencies.cluster().selfAddress());
     }
 

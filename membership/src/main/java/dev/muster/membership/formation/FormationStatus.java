@@ -1,13 +1,17 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.ContactPoint;
+import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The observable progress of cluster formation. Thread safe. */
@@ -21,6 +25,8 @@ public final class FormationStatus {
     private volatile SortedSet<ContactPoint> contacts = Collections.emptySortedSet();
     private volatile @Nullable ClusterRecord record;
     private volatile boolean isAwaitingFirstAnswer;
+    private volatile boolean hasFormed;
+    private volatile Set<ContactPoint> membersWithoutStore = Set.of();
     private volatile long clusterId;
     private volatile String statusText = "";
     private volatile String discoveryProblem = "";
@@ -71,9 +77,34 @@ public final class FormationStatus {
         if (advertisedState.clusterId() != 0) {
             clusterId = advertisedState.clusterId();
         }
-        if (advertisedState.isMember()) {
+        if (advertisedState.kind() == AdvertisedState.Kind.FORMING) {
+            markFormed();
+        } else if (advertisedState.isMember()) {
             confirmed.complete(null);
         }
+    }
+
+    void markFormed() {
+        hasFormed = true;
+    }
+
+    /** Returns whether this node has taken part in forming a new cluster, as opposed to joining a running one. */
+    public boolean hasFormed() {
+        return hasFormed;
+    }
+
+    void setPeers(Map<NodeId, AdvertisedState> peers) {
+        membersWithoutStore = peers.entrySet().stream()
+                .filter(peer -> peer.getValue().isMember()
+                        && peer.getValue().storeId() == 0
+                        && peer.getValue().clusterId() != clusterId)
+                .map(peer -> peer.getKey().contactPoint())
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Returns whether the node at an address is a member of another cluster of this name, which has no store. */
+    public boolean isInClusterWithoutStore(ContactPoint address) {
+        return membersWithoutStore.contains(address);
     }
 
     void markDissolved(String reason) {

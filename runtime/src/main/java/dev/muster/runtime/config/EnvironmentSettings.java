@@ -6,11 +6,13 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
+import dev.muster.membership.risk.Risk;
 import dev.muster.persistence.cassandra.DriverOptions;
 import dev.muster.persistence.cassandra.DriverVariables;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -20,7 +22,7 @@ import java.util.regex.Pattern;
 
 /**
  * Reads the settings of Muster and of the Cassandra driver from environment variables. Each such variable takes effect,
- * stops the start, or is named in a warning. Warnings never contain a value, which may be a password.
+ * or is reported. A report never contains a value, which may be a password.
  *
  * <p>Spring Boot reads variables itself, in more spellings, and passes their values to the builder. The starter marks
  * those values with an origin that begins with {@value #ORIGIN}, so that they are not mistaken for settings that
@@ -29,6 +31,7 @@ import java.util.regex.Pattern;
 final class EnvironmentSettings {
     private static final String ORIGIN = "environment variable";
     private static final String PREFIX = "MUSTER_";
+    private static final Pattern LIST_SEPARATOR = Pattern.compile("\\s*[,\\[\\]\"]\\s*");
     private static final Pattern INDEX = Pattern.compile("_[0-9]+_?$");
 
     /** Read by the launcher and by the development Cassandra, not by the node. */
@@ -41,9 +44,20 @@ final class EnvironmentSettings {
 
     private static final Pattern SERVICE_ADDRESS = Pattern.compile("(tcp|udp|sctp)://.*");
 
+    /** The settings whose wrong value is either visible at once or affects only the speed. */
+    private static final Set<String> HARMLESS_KEYS = Set.of(
+            "muster.port",
+            "muster.bind-port",
+            "muster.web-port",
+            "muster.api.port",
+            "muster.join-timeout",
+            "muster.moves-at-once",
+            "muster.weight",
+            "muster.stacktrace");
+
     private final Map<String, String> environment;
     private final SortedMap<String, List<String>> namesByKey = new TreeMap<>();
-    private final List<String> unusedVariableWarnings = new ArrayList<>();
+    private final List<Risk> unusedVariables = new ArrayList<>();
     private Config values = ConfigFactory.empty();
     private boolean hasDriverVariables;
 
@@ -69,28 +83,33 @@ final class EnvironmentSettings {
     }
 
     /**
-     * Returns a warning for each variable that has no effect on {@code merged}, the resolved settings of all sources.
+     * Finds each variable that has no effect.
+     *
+     * @param merged the resolved settings of all sources
+     * @param normalized the same, with their values parsed
      */
-    List<String> warnings(Config merged) {
-        List<String> warnings = new ArrayList<>(unusedVariableWarnings);
+    void check(Config merged, Config normalized, Findings findings) {
+        unusedVariables.forEach(findings::refuse);
         namesByKey.forEach((key, names) -> {
             ConfigValue winner = merged.hasPath(key) ? merged.getValue(key) : null;
             if (winner == null || !(isFromVariable(winner) || equalsVariables(winner, names))) {
-                warnings.add("The environment variable " + String.join(", ", names) + " has no effect, because " + key
-                        + " is also set by a source that takes precedence: the builder, a system property or a"
-                        + " configuration file");
+                String text = "The environment variable " + String.join(", ", names) + " has no effect, because " + key
+                        + " has another value in a source that takes precedence: the builder, a system property or a"
+                        + " configuration file; remove one of the two";
+                if (HARMLESS_KEYS.contains(key)) {
+                    findings.warn(text);
+                } else {
+                    findings.refuse(new Risk(names.get(0), text));
+                }
             } else if (haveConflictingValues(names)) {
-                warnings.add("The environment variables " + String.join(", ", names) + " all set " + key
-                        + ", and only one spelling takes effect. Remove the others.");
+                findings.refuse(Risk.unacceptable("The environment variables " + String.join(", ", names) + " all set "
+                        + key + ", and only one spelling takes effect; remove the others"));
             }
         });
-        if (hasDriverVariables
-                && !SettingParser.trimAndUnquote(merged.getAnyRef("muster.store"))
-                        .equalsIgnoreCase("cassandra")) {
-            warnings.add("The environment variables for the Cassandra driver have no effect, because muster.store is"
-                    + " not cassandra");
+        if (hasDriverVariables && !normalized.getString("muster.store").equalsIgnoreCase("cassandra")) {
+            findings.refuse(IneffectiveSettings.unusedStoreSettings(
+                    "The environment variables for the Cassandra driver", normalized, "cassandra"));
         }
-        return warnings;
     }
 
     private void readMusterVariables(Set<String> keys, Set<String> builderKeys) {
@@ -119,7 +138,7 @@ final class EnvironmentSettings {
                 otherVariables.put(name, value);
             }
         });
-        unusedVariableWarnings.addAll(ConfigWarnings.forMisspelledVariables(otherVariables, keysByName.keySet()));
+        unusedVariables.addAll(IneffectiveSettings.findMisspelledVariables(otherVariables, keysByName.keySet()));
     }
 
     private void readDriverVariables(Config otherSources) {
@@ -127,16 +146,18 @@ final class EnvironmentSettings {
         values = values.withFallback(driver.values());
         driver.keysByName().forEach(this::recordVariable);
         hasDriverVariables = !driver.keysByName().isEmpty();
-        // Only a warning: the application may read such a variable itself, or refer to it in application.conf.
+        // The application may read such a variable itself, or refer to it in application.conf.
         List<String> known = DriverOptions.listAll(otherSources).keySet().stream()
                 .map(SettingsReader::toVariableName)
                 .toList();
         for (String name : driver.unknownNames()) {
-            unusedVariableWarnings.add("The environment variable " + name
-                    + " matches no setting of the Cassandra driver and is ignored; "
-                    + (known.isEmpty()
-                            ? "the driver is not on the class path"
-                            : "did you mean " + NameSuggester.closestMatch(name, known) + "?"));
+            unusedVariables.add(new Risk(
+                    name,
+                    "The environment variable " + name + " matches no setting of the Cassandra driver; "
+                            + (known.isEmpty()
+                                    ? "the driver is not on the class path"
+                                    : "if it is meant for the driver, write "
+                                            + NameSuggester.closestMatch(name, known))));
         }
     }
 
@@ -149,15 +170,25 @@ final class EnvironmentSettings {
     }
 
     /**
-     * Returns whether the effective value equals that of the variables, as when {@code application.conf} refers to
-     * them.
+     * Returns whether the effective value equals that of the variables, as when {@code application.conf} refers to them
+     * or spells the same value differently.
      */
     private boolean equalsVariables(ConfigValue value, List<String> names) {
         List<?> elements = value.unwrapped() instanceof List<?> list ? list : List.of(value.unwrapped());
-        return elements.stream()
-                .map(String::valueOf)
-                .toList()
-                .equals(names.stream().map(environment::get).toList());
+        return toWords(elements)
+                .equals(toWords(names.stream().map(environment::get).toList()));
+    }
+
+    private static List<String> toWords(List<?> values) {
+        return values.stream()
+                .flatMap(value -> LIST_SEPARATOR.splitAsStream(SettingParser.trimAndUnquote(value)))
+                .filter(word -> !word.isEmpty())
+                .map(word -> switch (word.toLowerCase(Locale.ROOT)) {
+                    case "on", "yes" -> "true";
+                    case "off", "no" -> "false";
+                    default -> word;
+                })
+                .toList();
     }
 
     /** The elements of one list do not conflict with each other, and neither do two spellings with one value. */

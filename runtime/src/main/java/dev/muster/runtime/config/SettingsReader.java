@@ -7,7 +7,6 @@ import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
-import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.runtime.Profile;
@@ -27,7 +26,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -95,14 +93,14 @@ public final class SettingsReader {
      *     known one, or if a value has the wrong type
      */
     public Config merge(Config builder, Config application, Map<String, String> environment) {
-        return merge(builder, application, environment, LOG::warn);
+        Findings findings = new Findings();
+        Config merged = merge(builder, application, environment, findings);
+        findings.report(merged);
+        return merged;
     }
 
-    /**
-     * Like {@link #merge(Config, Config, Map)}, but passes the warnings about environment variables to {@code warnings}
-     * instead of the log.
-     */
-    Config merge(Config builder, Config application, Map<String, String> environment, Consumer<String> warnings) {
+    /** Like {@link #merge(Config, Config, Map)}, but leaves the reports about environment variables to the caller. */
+    public Config merge(Config builder, Config application, Map<String, String> environment, Findings findings) {
         requireKnownKeys(builder);
         requireKnownKeys(application);
         Config explicit = builder.withFallback(application);
@@ -113,8 +111,9 @@ public final class SettingsReader {
                 () -> explicit.withFallback(reference).resolve());
         Config configured = explicit.withFallback(variables.values());
         Config merged = configured.withFallback(defaultsFor(configured)).resolve();
-        variables.warnings(merged).forEach(warnings);
-        return StoreSelection.followUrl(configured, normalizeValues(merged));
+        Config normalized = StoreSelection.followUrl(configured, normalizeValues(merged));
+        variables.check(merged, normalized, findings);
+        return normalized;
     }
 
     /**
@@ -225,28 +224,17 @@ public final class SettingsReader {
     }
 
     private static NodeSettings.Network readNetwork(Config muster, @Nullable TlsSettings builderTls) {
-        List<String> seeds = muster.getStringList("seeds");
-        if (builderTls != null && !muster.getString("tls.key-store").isEmpty()) {
-            LOG.warn(
-                    "The settings muster.tls.* from [{}] have no effect, because the builder's tls(...) takes precedence",
-                    muster.getValue("tls.key-store").origin().description());
-        }
-        NodeSettings.Network network = new NodeSettings.Network(
+        return new NodeSettings.Network(
                 new NodeSettings.Address(
                         muster.getString("host"),
                         muster.getInt("port"),
                         muster.getString("bind-host"),
                         muster.getInt("bind-port")),
-                seeds,
+                muster.getStringList("seeds"),
                 readDiscovery(muster),
                 muster.getDuration("join-timeout"),
                 builderTls == null ? readTls(muster.getConfig("tls")) : builderTls,
                 muster.getBoolean("insecure"));
-        seeds.forEach(seed -> AddressLine.parse(seed)
-                .errors()
-                .forEach(fault ->
-                        LOG.warn("Ignoring a seed address that cannot identify a node: muster.seeds {}", fault)));
-        return network;
     }
 
     private static void requireJournalFileUnset(String journalFile) {

@@ -3,15 +3,15 @@ package dev.muster.runtime.config;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigValueFactory;
+import dev.muster.membership.risk.Risk;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.provider.SqliteProvider;
 import dev.muster.persistence.sqlite.JournalFiles;
 import java.nio.file.Path;
-import java.util.function.Consumer;
 
 /**
- * Chooses the store if {@code muster.store} is not set. A PostgreSQL URL selects PostgreSQL, unless the node has a
- * SQLite store: earlier releases ignored such a URL, so the application's data is in that file.
+ * Chooses the store if {@code muster.store} is not set. A PostgreSQL URL selects PostgreSQL. If the node also has a
+ * SQLite store, either may hold the application's data, so the user has to choose.
  */
 public final class StoreSelection {
     private static final String STORE = "muster.store";
@@ -41,31 +41,19 @@ public final class StoreSelection {
 
     /** Selects PostgreSQL if only its URL is set. Reads no file. */
     static Config followUrl(Config configured, Config merged) {
-        return isSelectedByUrl(configured, merged) ? imply(merged, "postgresql") : merged;
+        return isSelectedByUrl(configured, merged)
+                ? merged.withValue(STORE, ConfigValueFactory.fromAnyRef("postgresql", IMPLIED))
+                : merged;
     }
 
-    /** Returns to SQLite, with a warning, if only the URL has selected PostgreSQL and a SQLite store exists. */
-    public static Config keepExistingStore(Config merged, Consumer<String> warnings) {
-        if (!isImplied(merged)) {
-            return merged;
-        }
+    /** Refuses a node that has a SQLite store, if only the URL has selected PostgreSQL. */
+    public static void checkExistingStore(Config merged, Findings findings) {
         Path file = Path.of(merged.getString("muster.data"), JournalFiles.NAME).toAbsolutePath();
-        if (!SqliteProvider.hasStore(file)) {
-            return merged;
+        if (merged.getValue(STORE).origin().description().equals(IMPLIED) && SqliteProvider.hasStore(file)) {
+            findings.refuse(
+                    Risk.unacceptable("The setting " + URL + " selects PostgreSQL, but the SQLite store [" + file
+                            + "] exists. Move its data with muster ctl journal copy, set muster.store to postgresql to"
+                            + " leave the file behind, or remove the URL to keep using it"));
         }
-        warnings.accept(
-                "The setting " + URL + " has no effect, because muster.store is not set and the SQLite store ["
-                        + file
-                        + "] exists. The node keeps using that file, and cannot form a cluster with nodes that use PostgreSQL. Move the data with muster ctl journal copy, or set muster.store to sqlite, or to postgresql to leave the file behind");
-        return imply(merged, "sqlite");
-    }
-
-    /** Returns whether this class has chosen the store. */
-    static boolean isImplied(Config merged) {
-        return merged.getValue(STORE).origin().description().equals(IMPLIED);
-    }
-
-    private static Config imply(Config merged, String store) {
-        return merged.withValue(STORE, ConfigValueFactory.fromAnyRef(store, IMPLIED));
     }
 }

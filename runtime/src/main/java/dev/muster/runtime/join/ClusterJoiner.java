@@ -48,8 +48,6 @@ public final class ClusterJoiner {
     /** Shorter than the timeout of the shutdown phase. */
     private static final Duration UP_BEFORE_LEAVING_TIMEOUT = Duration.ofSeconds(3);
 
-    private static final Duration SEED_ANSWER_TIMEOUT = Duration.ofSeconds(3);
-
     private final ActorSystem<?> system;
     private final NodeSettings settings;
     private final JoinHandshake handshake;
@@ -160,7 +158,12 @@ public final class ClusterJoiner {
                             .toList());
                 }
             }
-            requireNoCopyAmongSeeds(self, formationSettings);
+            if (!journalId.isEmpty()) {
+                new SecondClusterCheck(system.classicSystem(), handshake, formation, formationSettings)
+                        .run(() -> sendHellos(withoutSelf(formation.contacts(), self).stream()
+                                .map(ContactPoint::anyRun)
+                                .toList()));
+            }
             requireNoOldMember();
             UpgradeGuard.start((ExtendedActorSystem) system.classicSystem());
         } catch (InterruptedException e) {
@@ -168,27 +171,6 @@ public final class ClusterJoiner {
             throw new StartFailure("the start was interrupted while the node waited to be up", e);
         } finally {
             isFinished = true;
-        }
-    }
-
-    /**
-     * Gives the other seeds time to answer a node that has formed a cluster alone, as its store allows after a clean
-     * stop. Seeds with copies of that store are meant to be one cluster, and would each form their own.
-     */
-    private void requireNoCopyAmongSeeds(NodeId self, FormationSettings formation) throws InterruptedException {
-        if (formation.initialNodes() == 1 || !(formation.source() instanceof ContactSource.Listed)) {
-            return;
-        }
-        List<NodeId> seeds = withoutSelf(seedsOrSelf(settings.network(), self.contactPoint()), self).stream()
-                .map(ContactPoint::anyRun)
-                .toList();
-        long deadlineNanos = System.nanoTime() + SEED_ANSWER_TIMEOUT.toNanos();
-        while (Cluster.get(system).state().members().size() == 1 && System.nanoTime() - deadlineNanos < 0) {
-            sendHellos(seeds).toCompletableFuture().join();
-            handshake.findCopyOfStore().ifPresent(reason -> {
-                throw new StartFailure(reason);
-            });
-            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }
     }
 

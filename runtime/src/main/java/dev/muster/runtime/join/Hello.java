@@ -14,6 +14,9 @@ public sealed interface Hello extends DeadLetterSuppression {
     /** Increases with each release, even if the frames do not change, so that {@link UpgradeGuard} can compare it. */
     int VERSION = 5;
 
+    /** Precedes the protocol hash of a node that hosts no entities. */
+    String CALL_ONLY_PREFIX = "calls-";
+
     /**
      * Requests a node's identity and settings.
      *
@@ -78,6 +81,10 @@ public sealed interface Hello extends DeadLetterSuppression {
     record ProtocolSummary(String hash, List<String> lines, boolean isComplete) {
         public ProtocolSummary {
             lines = List.copyOf(lines);
+        }
+
+        boolean isOfCallOnlyNode() {
+            return hash.startsWith(CALL_ONLY_PREFIX);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.runtime.join;
 
+import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
@@ -8,8 +9,8 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -52,7 +53,8 @@ final class JoinHandshake {
     private final Set<NodeId> unverified = new ConcurrentSkipListSet<>();
     private final Set<NodeId> oldNodes = new ConcurrentSkipListSet<>();
     private final SortedMap<NodeId, String> strangers = new ConcurrentSkipListMap<>();
-    private final Set<NodeId> nodesWithCopy = new ConcurrentSkipListSet<>();
+    private final SortedMap<NodeId, String> namesakes = new ConcurrentSkipListMap<>();
+    private final Set<NodeId> hostsWithoutStore = new ConcurrentSkipListSet<>();
     private final CompletableFuture<StartFailure> incompatibility = new CompletableFuture<>();
     private volatile boolean hasSeenOtherRelease;
 
@@ -138,13 +140,15 @@ final class JoinHandshake {
             Optional<String> otherCluster =
                     JoinCompatibility.findOtherCluster(address, localResponse, remote, journalVerifier.remedy());
             if (otherCluster.isPresent()) {
-                String journalId = localResponse.journalIdentity().id();
-                if (!journalId.isEmpty()
-                        && journalId.equals(remote.journalIdentity().id())) {
-                    nodesWithCopy.add(contact);
+                if (remote.clusterName().equals(localResponse.clusterName())) {
+                    namesakes.put(contact, otherCluster.get());
                 }
                 strangers.put(contact, otherCluster.get());
                 return;
+            }
+            if (remote.journalIdentity().id().isEmpty()
+                    && !remote.protocolSummary().isOfCallOnlyNode()) {
+                hostsWithoutStore.add(contact);
             }
             if (UpgradeGuard.isTooOld(remote.version())) {
                 // It fails the start only if it turns out to be a member. It may be starting, and about to be refused.
@@ -184,12 +188,17 @@ final class JoinHandshake {
         return Collections.unmodifiableSortedMap(strangers);
     }
 
-    /** Returns what gives away a stranger whose store is a copy of this node's, if one has responded. */
-    Optional<String> findCopyOfStore() {
-        return nodesWithCopy.stream()
-                .map(node -> strangers.get(node))
-                .filter(Objects::nonNull)
+    /** Returns what gives away a stranger that has this cluster's name, if one at these addresses has responded. */
+    Optional<String> findNamesake(Set<ContactPoint> addresses) {
+        return namesakes.entrySet().stream()
+                .filter(namesake -> addresses.contains(namesake.getKey().contactPoint()))
+                .map(Map.Entry::getValue)
                 .findFirst();
+    }
+
+    /** Returns the nodes that have responded, and host entities without a store. */
+    List<ContactPoint> hostsWithoutStore() {
+        return hostsWithoutStore.stream().map(NodeId::contactPoint).distinct().toList();
     }
 
     /** Returns whether any node of this cluster has sent a conclusive response. */

@@ -25,7 +25,6 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -56,14 +55,10 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
     /** How often the callers return while an occurrence is waiting for the previous job. */
     private static final Duration WAITING_INTERVAL = Duration.ofSeconds(2);
 
-    private static final Duration MAX_ASK_TIMEOUT = Duration.ofHours(1);
     private static final String OTHER_RELEASE = "the schedule runs on a node of another release";
 
     private final Schedules declared;
     private final ScheduleReports reports;
-
-    /** The unanswered requests to an entity that stores nothing. */
-    private final AtomicInteger openAsks = new AtomicInteger();
 
     private IntSupplier unansweredCount = () -> 0;
     private Instant declaredUntil = Instant.MIN;
@@ -159,7 +154,7 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
         Recurrence recurrence = own == null ? Recurrence.fromStoredText(call.recurrence()) : own.recurrence();
         Instant since = doneUntil(call, terms, now);
         Instant first = recurrence.nextAfter(since);
-        boolean isBusy = unansweredCount.getAsInt() > 0 || openAsks.get() > 0 || mayWorkflowBeRunning(terms);
+        boolean isBusy = unansweredCount.getAsInt() > 0 || mayWorkflowBeRunning(terms);
         Instant soon = now.plus(CALL_INTERVAL);
         if (first.isAfter(now)) {
             return replyWithoutSending(call, since, (isBusy ? earlierOf(first, soon) : first).toEpochMilli());
@@ -186,7 +181,7 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
             write = write.thenRun(saved -> reports.onOccurrencesMerged(id()));
         }
         long nextCallMillis = earlierOf(recurrence.nextAfter(occurrence), soon).toEpochMilli();
-        return send(job, occurrence, terms, write).thenReply(saved -> nextCallMillis);
+        return send(job, occurrence, write).thenReply(saved -> nextCallMillis);
     }
 
     private static boolean agrees(Schedule<?> own, Advance call, Terms terms) {
@@ -274,30 +269,22 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
      * only started, because a {@code run} would stay in the outbox, and be sent again, for as long as it runs.
      */
     @SuppressWarnings("unchecked") // The plan is that of the receiver.
-    private <E extends Entity<E>> Persisted<Progress> send(
-            Job<E> job, Instant occurrence, Terms terms, Persisted<Progress> write) {
+    private <E extends Entity<E>> Persisted<Progress> send(Job<E> job, Instant occurrence, Persisted<Progress> write) {
         EntityRef<E> receiver = entity(job.type(), job.id());
         if (job.request() instanceof WorkflowStart<?> workflow) {
             Request<?, WorkflowStatus> start = Workflow.start(workflow.plan());
             return write.thenSend(receiver, (Request<E, WorkflowStatus>) start)
                     .thenRun(saved -> reportIfFinished(job, occurrence));
-        } else if (Stream.<Class<?>>of(DurableEntity.class, EventSourcedEntity.class, Workflow.class)
-                .anyMatch(stored -> stored.isAssignableFrom(job.type()))) {
+        } else if (isStored(job.type())) {
             return write.thenSend(receiver, job.request());
-        } else if (terms.allowsBacklog()) {
-            receiver.tell(job.request());
-            return write;
         }
-        String name = id();
-        return write.thenRun(saved -> {
-            openAsks.incrementAndGet();
-            Object unused = receiver.ask(job.request(), MAX_ASK_TIMEOUT).whenComplete((reply, failure) -> {
-                openAsks.decrementAndGet();
-                if (failure != null) {
-                    reports.onRequestFailed(name, occurrence, failure);
-                }
-            });
-        });
+        receiver.tell(job.request());
+        return write;
+    }
+
+    static boolean isStored(Class<?> entityType) {
+        return Stream.<Class<?>>of(DurableEntity.class, EventSourcedEntity.class, Workflow.class)
+                .anyMatch(stored -> stored.isAssignableFrom(entityType));
     }
 
     private void reportIfFinished(Job<?> job, Instant occurrence) {

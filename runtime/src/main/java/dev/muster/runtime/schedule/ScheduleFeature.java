@@ -19,6 +19,7 @@ import dev.muster.sharding.foundation.request.WatchKey;
 import dev.muster.sharding.foundation.subscription.PollTarget;
 import dev.muster.sharding.foundation.subscription.TopicEntity;
 import dev.muster.sharding.foundation.threads.Platform;
+import dev.muster.sharding.spi.WorkflowStart;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
 import java.util.List;
@@ -79,7 +80,16 @@ public final class ScheduleFeature implements NodeFeature, SuspendedSenders {
                 throw new StartFailure(
                         subject + " would turn this call-only member into a host; declare it on the hosts");
             }
+            if (!schedule.allowsBacklog() && !ScheduleEntity.isStored(schedule.type())) {
+                throw new StartFailure(subject + " is declared withoutBacklog(), but " + typeName
+                        + " stores nothing, so two runs could overlap after a restart or a move; make the job a"
+                        + " workflow or a stored entity");
+            }
             Schedule.Job<?> fixed = schedule.fixedJob();
+            if (fixed != null && fixed.request() instanceof WorkflowStart<?>) {
+                throw new StartFailure(subject + " always starts the workflow [" + fixed.id()
+                        + "], which runs only once; use CronSchedule.of(...) to give each occurrence its own id");
+            }
             try {
                 if (fixed != null) {
                     EntityTypeAccess.get().protocolOf(protocol, typeName).encodeRequest(fixed.request());

@@ -2,7 +2,6 @@ package dev.muster.runtime.schedule;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.feature.MetricList;
-import dev.muster.sharding.RequestRejected;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
@@ -59,16 +58,6 @@ final class ScheduleReports {
                 "The schedule [{}] skips its occurrence of {}, because its previous job has not finished. Only the latest occurrence waits for that job",
                 schedule,
                 occurrence);
-    }
-
-    void onRequestFailed(String schedule, Instant occurrence, Throwable failure) {
-        failedRequests.merge(schedule, 1L, Long::sum);
-        LOG.warn(
-                "The request of the schedule [{}] for {} {}, and is not sent again: [{}]",
-                schedule,
-                occurrence,
-                failure instanceof RequestRejected ? "was rejected" : "has failed",
-                failure.getMessage());
     }
 
     void onOccurrencesMerged(String schedule) {

@@ -461,6 +461,7 @@ public final class NodeStartup {
                 components.feature(ScheduleFeature.class));
         OtherClusters otherClusters = new OtherClusters(
                 plan.settings().clusterName(),
+                checks.isRenameConfirmed(),
                 self,
                 joiner::clusterId,
                 name -> NodeStore.open(system).witness(name));

@@ -1,5 +1,6 @@
 package dev.muster.runtime.startup;
 
+import dev.muster.runtime.join.Hello;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import java.util.List;
@@ -40,6 +41,6 @@ public record RegisteredTypes(List<EntityType<?>> hosted, List<EntityType<?>> ca
      * advertises one that no host has. Other members then compare its protocol line by line.
      */
     String advertisedHash(ProtocolTable protocol) {
-        return onlyCalls() ? "calls-" + protocol.hash() : protocol.hash();
+        return onlyCalls() ? Hello.CALL_ONLY_PREFIX + protocol.hash() : protocol.hash();
     }
 }

@@ -6,13 +6,14 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.formation.MembershipConfigValidator;
-import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.persistence.cassandra.DriverSettings;
 import dev.muster.persistence.provider.CheckedStore;
 import dev.muster.persistence.provider.ServedStore;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.TlsSettings;
-import dev.muster.runtime.config.ConfigWarnings;
+import dev.muster.runtime.config.Findings;
+import dev.muster.runtime.config.IneffectiveSettings;
 import dev.muster.runtime.config.NodeConfig;
 import dev.muster.runtime.config.OwnAddress;
 import dev.muster.runtime.config.PersistencePluginCheck;
@@ -44,7 +45,6 @@ import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Everything that is determined before a node opens any resource: its validated settings, its protocol table and the
@@ -64,7 +64,6 @@ public record StartupPlan(
         ProtocolTable protocol,
         NodeStore store,
         @Nullable CheckedStore checkedStore) {
-    private static final Logger LOG = OneLineLogger.of(StartupPlan.class);
 
     /** Creates the plan of a node that hosts all of its types. */
     public static StartupPlan create(
@@ -76,7 +75,7 @@ public record StartupPlan(
     }
 
     /**
-     * Reads and validates the settings from all sources, and logs a warning for each one that has no effect.
+     * Reads and validates the settings from all sources, and refuses all unsafe ones together.
      *
      * @param builderSettings the settings from the builder, by key
      * @param dataSource the builder's source of PostgreSQL connections, or null
@@ -91,11 +90,10 @@ public record StartupPlan(
         try {
             ReferenceConfCheck.requireAllModules();
             Config application = loadApplicationConfig();
-            Config configured = StoreSelection.keepExistingStore(
-                    SettingsReader.fromClassPath()
-                            .merge(ConfigFactory.parseMap(builderSettings), application, System.getenv()),
-                    LOG::warn);
-            Config merged = OwnAddress.detect(configured, tls != null, LOG::warn);
+            Findings findings = new Findings();
+            Config builder = ConfigFactory.parseMap(builderSettings);
+            Config configured = SettingsReader.fromClassPath().merge(builder, application, System.getenv(), findings);
+            Config merged = OwnAddress.detect(configured, tls != null, findings::warn);
             NodeSettings settings = SettingsReader.read(merged, tls);
             if (types.onlyCalls() && discoversByStore(settings)) {
                 throw new IllegalArgumentException(
@@ -113,17 +111,16 @@ public record StartupPlan(
             store.provider().validateSettings(config);
             PersistencePluginCheck.check(config);
             StoreChecks.validateConfig(config, types.inRelease());
-            ConfigWarnings.forSettings(settings).forEach(LOG::warn);
-            ConfigWarnings.forMisspelledRootKeys(application.root().keySet()).forEach(LOG::warn);
-            ConfigWarnings.forUnknownSystemProperties(
-                            System.getProperties().stringPropertyNames(), builderSettings.keySet())
-                    .forEach(LOG::warn);
-            ConfigWarnings.forOverriddenPekkoSettings(ConfigFactory.parseMap(builderSettings), application, config)
-                    .forEach(LOG::warn);
-            RiskyPekkoSettings.findWarnings(config).forEach(LOG::warn);
-            ConfigWarnings.forUnusedWebTls(settings, merged).forEach(LOG::warn);
-            ConfigWarnings.forUnusedPostgresqlSettings(settings, merged, dataSource != null)
-                    .forEach(LOG::warn);
+            StoreSelection.checkExistingStore(merged, findings);
+            IneffectiveSettings.checkStore(settings, merged, dataSource != null, findings);
+            IneffectiveSettings.checkNetwork(settings, findings);
+            IneffectiveSettings.checkTls(settings, merged, tls != null, findings);
+            IneffectiveSettings.checkRootKeys(application.root().keySet(), findings);
+            IneffectiveSettings.checkSystemProperties(
+                    System.getProperties().stringPropertyNames(), builderSettings.keySet(), findings);
+            IneffectiveSettings.checkPekkoSettings(builder, application, config, findings);
+            RiskyPekkoSettings.check(config, findings);
+            findings.report(merged);
             return new StartupPlan(settings, config, types, protocol, store, null);
         } catch (IllegalArgumentException | IllegalStateException | ConfigException e) {
             throw new StartFailure(String.valueOf(e.getMessage()), e);
@@ -235,6 +232,11 @@ public record StartupPlan(
             return this;
         }
         CheckedStore checked = PreflightChecks.checkStore(settings, store);
+        try {
+            AcceptedRisks.of(config).require(checked.risks());
+        } catch (IllegalStateException refused) {
+            throw new StartFailure(String.valueOf(refused.getMessage()), refused);
+        }
         return new StartupPlan(
                 settings, NodeConfig.withJournal(config, identityOf(checked)), types, protocol, store, checked);
     }

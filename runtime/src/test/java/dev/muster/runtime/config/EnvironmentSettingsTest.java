@@ -17,7 +17,7 @@ class EnvironmentSettingsTest {
     private static final String DRIVER = "datastax-java-driver.";
     private static final String VARIABLE = "DATASTAX_JAVA_DRIVER_";
 
-    private final List<String> warnings = new ArrayList<>();
+    private final List<String> refusals = new ArrayList<>();
     private Config builder = ConfigFactory.parseString("muster { cluster-name = shop, store = cassandra }");
 
     @ParameterizedTest
@@ -33,7 +33,7 @@ class EnvironmentSettingsTest {
         Config merged = merge("", Map.of(name, value));
 
         assertThat(merged.getAnyRef(DRIVER + key)).hasToString(expected);
-        assertThat(warnings).isEmpty();
+        assertThat(refusals).isEmpty();
     }
 
     @Test
@@ -43,7 +43,7 @@ class EnvironmentSettingsTest {
         Config merged = merge("", Map.of(name + 10, "c:1", name + 0, "a:1", name + 2, "b:1"));
 
         assertThat(merged.getStringList(DRIVER + "basic.contact-points")).containsExactly("a:1", "b:1", "c:1");
-        assertThat(warnings).isEmpty();
+        assertThat(refusals).isEmpty();
     }
 
     @Test
@@ -54,23 +54,23 @@ class EnvironmentSettingsTest {
     }
 
     @Test
-    void warns_of_a_misspelled_driver_variable_without_its_value() {
+    void refuses_a_misspelled_driver_variable_without_its_value() {
         merge("", Map.of(VARIABLE + "ADVANCED_AUTH_PROVIDER_PASWORD", "secret"));
 
-        assertThat(warnings)
+        assertThat(refusals)
                 .singleElement()
                 .asString()
-                .contains("PASWORD matches no setting", "did you mean " + VARIABLE + "ADVANCED_AUTH_PROVIDER_PASSWORD?")
+                .contains("PASWORD matches no setting", "write " + VARIABLE + "ADVANCED_AUTH_PROVIDER_PASSWORD")
                 .doesNotContain("secret");
     }
 
     @Test
-    void warns_of_driver_variables_when_the_store_is_not_cassandra() {
+    void refuses_driver_variables_when_the_store_is_not_cassandra() {
         builder = builder.withoutPath("muster.store");
 
         merge("", Map.of(VARIABLE + "BASIC_CONTACT_POINTS", "a:1"));
 
-        assertThat(warnings).singleElement().asString().contains("muster.store is not cassandra");
+        assertThat(refusals).singleElement().asString().contains("muster.store is sqlite");
     }
 
     @ParameterizedTest
@@ -78,11 +78,11 @@ class EnvironmentSettingsTest {
         "MUSTER_TLS_PASSWORD, muster.tls.password",
         "DATASTAX_JAVA_DRIVER_ADVANCED_AUTH_PROVIDER_PASSWORD, datastax-java-driver.advanced.auth-provider.password"
     })
-    void warns_of_an_overridden_variable_without_either_value(String name, String key) {
+    void refuses_an_overridden_variable_without_either_value(String name, String key) {
         Config merged = merge(key + " = secret1", Map.of(name, "secret2"));
 
         assertThat(merged.getString(key)).isEqualTo("secret1");
-        assertThat(warnings)
+        assertThat(refusals)
                 .singleElement()
                 .asString()
                 .contains(name + " has no effect", key)
@@ -90,40 +90,55 @@ class EnvironmentSettingsTest {
     }
 
     @Test
-    void does_not_warn_when_another_source_has_the_same_value() {
+    void accepts_a_variable_when_another_source_has_the_same_value() {
         merge("muster.port = 7400", Map.of("MUSTER_PORT", "7400"));
 
-        assertThat(warnings).isEmpty();
+        assertThat(refusals).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"MUSTER_JOIN_TIMEOUT", "MUSTER_JOINTIMEOUT", "muster_jointimeout"})
-    void does_not_warn_of_a_variable_that_spring_boot_has_passed_on(String name) {
+    void accepts_a_variable_that_spring_boot_has_passed_on(String name) {
         builder = builder.withValue(
                 "muster.join-timeout", ConfigValueFactory.fromAnyRef("120s", "environment variables"));
 
         merge("", Map.of(name, "PT2M"));
 
-        assertThat(warnings).isEmpty();
+        assertThat(refusals).isEmpty();
     }
 
     @Test
-    void warns_of_two_spellings_with_different_values() {
+    void refuses_two_spellings_with_different_values() {
         merge("", Map.of(VARIABLE + "BASIC_CONTACT_POINTS", "a:1", VARIABLE + "BASIC_CONTACT_POINTS_0", "b:1"));
 
-        assertThat(warnings).singleElement().asString().contains("only one spelling takes effect");
+        assertThat(refusals).singleElement().asString().contains("only one spelling takes effect");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"muster.join-timeout", "muster_jointimeout", "MUSTER-JOIN-TIMEOUT"})
-    void warns_of_a_muster_variable_with_other_separators(String name) {
+    void refuses_a_muster_variable_with_other_separators(String name) {
         merge("", Map.of(name, "5s"));
 
-        assertThat(warnings).singleElement().asString().contains("its name must be MUSTER_JOIN_TIMEOUT");
+        assertThat(refusals).singleElement().asString().contains("its name must be MUSTER_JOIN_TIMEOUT");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            muster.seeds = ["a:1", "b:1"] | MUSTER_SEEDS    | a:1, b:1
+            muster.insecure = on          | MUSTER_INSECURE | true
+            muster.port = 7400            | MUSTER_PORT     | 7401
+            """)
+    void accepts_another_spelling_of_the_same_value_and_another_port(String application, String name, String value) {
+        merge(application, Map.of(name, value));
+
+        assertThat(refusals).isEmpty();
     }
 
     private Config merge(String application, Map<String, String> environment) {
-        return SettingsReader.fromClassPath()
-                .merge(builder, ConfigFactory.parseString(application), environment, warnings::add);
+        Findings findings = new Findings();
+        Config merged = SettingsReader.fromClassPath()
+                .merge(builder, ConfigFactory.parseString(application), environment, findings);
+        findings.risks().forEach(risk -> refusals.add(risk.description()));
+        return merged;
     }
 }

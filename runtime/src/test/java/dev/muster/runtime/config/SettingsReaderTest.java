@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.risk.Risk;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.settings.NodeSettings;
 import java.nio.file.Path;
@@ -60,18 +61,21 @@ class SettingsReaderTest {
     }
 
     @Test
-    void postgresql_settings_cause_a_warning_only_with_another_store() {
+    void postgresql_settings_are_refused_only_with_another_store() {
         Config unused = reader.merge(
                 NAME,
                 NOTHING,
                 Map.of("MUSTER_STORE", "sqlite", "MUSTER_PERSISTENCE_POSTGRESQL_URL", "jdbc:postgresql:x"));
         Config used = ConfigFactory.parseString("muster.store = postgresql").withFallback(unused);
 
-        assertThat(ConfigWarnings.forUnusedPostgresqlSettings(SettingsReader.read(unused, null), unused, false))
+        Findings findings = new Findings();
+        IneffectiveSettings.checkStore(SettingsReader.read(unused, null), unused, false, findings);
+        IneffectiveSettings.checkStore(SettingsReader.read(used, null), used, true, findings);
+
+        assertThat(findings.risks())
+                .extracting(Risk::description)
                 .containsExactly(
-                        "The PostgreSQL settings [muster.persistence.postgresql.url] have no effect, because muster.store is sqlite; set it to postgresql");
-        assertThat(ConfigWarnings.forUnusedPostgresqlSettings(SettingsReader.read(used, null), used, true))
-                .isEmpty();
+                        "The PostgreSQL settings [muster.persistence.postgresql.url] have no effect, because muster.store is sqlite; set it to postgresql, or remove them");
     }
 
     @ParameterizedTest(name = "builder {0}, file {1}, environment {2} => {3}")

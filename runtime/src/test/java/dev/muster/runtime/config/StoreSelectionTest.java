@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StoreSelectionTest {
-    private final List<String> warnings = new ArrayList<>();
+    private final List<String> refusals = new ArrayList<>();
 
     @TempDir
     Path data;
@@ -36,12 +36,12 @@ class StoreSelectionTest {
     }
 
     @Test
-    void an_existing_sqlite_store_stays_in_use_with_one_warning() {
+    void a_url_beside_an_existing_sqlite_store_is_refused() {
         SqliteFile.check(data.resolve("journal.db"));
 
-        assertThat(select("")).isEqualTo("sqlite");
+        select("");
 
-        assertThat(warnings)
+        assertThat(refusals)
                 .singleElement()
                 .asString()
                 .contains(data.resolve("journal.db").toString(), "muster.store", "journal copy")
@@ -52,7 +52,9 @@ class StoreSelectionTest {
     void an_unreadable_journal_counts_as_a_store() throws IOException {
         Files.writeString(data.resolve("journal.db"), "damaged ".repeat(100));
 
-        assertThat(select("")).isEqualTo("sqlite");
+        select("");
+
+        assertThat(refusals).singleElement().asString().contains("journal.db");
     }
 
     @Test
@@ -60,7 +62,7 @@ class StoreSelectionTest {
         SqliteFile.check(data.resolve("journal.db"));
 
         assertThat(select("muster.store = postgresql")).isEqualTo("postgresql");
-        assertThat(warnings).isEmpty();
+        assertThat(refusals).isEmpty();
     }
 
     private String select(String application) {
@@ -68,10 +70,11 @@ class StoreSelectionTest {
                 .merge(
                         ConfigFactory.parseMap(Map.of("muster.cluster-name", "shop", "muster.data", data.toString())),
                         ConfigFactory.parseString(application),
-                        Map.of("MUSTER_PERSISTENCE_POSTGRESQL_URL", "jdbc:postgresql:shop?password=s3cret"));
-        Config selected = StoreSelection.keepExistingStore(merged, warnings::add);
-        warnings.addAll(
-                ConfigWarnings.forUnusedPostgresqlSettings(SettingsReader.read(selected, null), selected, false));
-        return selected.getString("muster.store");
+                        Map.of("MUSTER_PERSISTENCE_POSTGRESQL_URL", "jdbc:postgresql:shop?password=s3cret"),
+                        new Findings());
+        Findings findings = new Findings();
+        StoreSelection.checkExistingStore(merged, findings);
+        findings.risks().forEach(risk -> refusals.add(risk.description()));
+        return merged.getString("muster.store");
     }
 }

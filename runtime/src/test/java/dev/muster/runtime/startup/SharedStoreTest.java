@@ -7,13 +7,13 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.Witness;
-import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.startup.Shop.Note;
 import dev.muster.runtime.startup.Shop.Till;
 import dev.muster.runtime.store.NodeStore;
-import dev.muster.sharding.bridge.startup.OtherClusters;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -28,9 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Starts clusters with different names on one store. */
 @Tag("real-time")
-@Tag("slow")
 class SharedStoreTest {
-    private final CapturedLog warnings = CapturedLog.warningsOf(OtherClusters.class);
+    private static final Map<String, Object> RENAMED =
+            Map.of("muster.changed-settings", List.of("muster.cluster-name"));
+
     private final List<Node> nodes = new CopyOnWriteArrayList<>();
 
     @TempDir
@@ -39,10 +40,10 @@ class SharedStoreTest {
     @AfterEach
     void stop() {
         nodes.forEach(Node::close);
-        warnings.close();
     }
 
     @Test
+    @Tag("slow")
     void a_node_is_refused_while_another_cluster_hosts_its_type() {
         Node shop = start(tills("shop"));
 
@@ -54,6 +55,7 @@ class SharedStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void one_of_two_clusters_that_start_together_is_refused() {
         List<CompletableFuture<String>> starts = Stream.of("blue", "green")
                 .map(name -> CompletableFuture.runAsync(() -> start(tills(name)), task -> new Thread(task).start())
@@ -67,6 +69,7 @@ class SharedStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void a_stopped_cluster_can_be_renamed() {
         start(notes("notes")); // SQLite keeps the cluster records only while the file is open.
         try (Node shop = tills("shop").start()) {
@@ -76,10 +79,10 @@ class SharedStoreTest {
         Node renamed = start(tills("green"));
 
         assertThat(renamed.entity(Till.class, "bar").await(new Till.Total())).isEqualTo(5);
-        assertThat(warnings.events()).isEmpty();
     }
 
     @Test
+    @Tag("slow")
     void a_crashed_cluster_can_be_renamed_and_loses_its_record() {
         Witness witness = NodeStore.open(start(notes("notes")).system()).witness("shop");
         tills("shop").start().close();
@@ -94,36 +97,66 @@ class SharedStoreTest {
     }
 
     @Test
+    @Tag("slow")
     void a_type_can_move_from_a_running_cluster_that_has_dropped_it() {
         tills("shop").entity(Note.class, Note::new).start().close();
         start(tills("shop").settings(Map.of("muster.retired-types", List.of("Note"))));
 
-        start(notes("notes"));
+        Node notes = start(notes("notes"));
 
-        assertThat(warnings.events()).isEmpty();
+        assertThat(notes.readiness().faults()).isEmpty();
     }
 
     @Test
-    void clusters_that_share_only_built_in_types_start_with_a_warning() {
+    @Tag("extended")
+    void locks_and_cells_belong_to_one_cluster_even_while_it_is_stopped() {
+        tills("shop").coordination().start().close();
+
+        assertThatThrownBy(() -> start(notes("notes").coordination()))
+                .isInstanceOf(StartFailure.class)
+                .hasMessageContainingAll("belong to the cluster [shop]", "muster-lock", "postgresql.schema");
+
+        start(notes("notes"));
+        start(tills("shop").coordination());
+    }
+
+    @Test
+    @Tag("slow")
+    void a_confirmed_rename_does_not_take_the_locks_of_a_running_cluster() {
         start(tills("shop").coordination());
 
-        start(notes("notes").coordination());
-
-        assertWarned("[shop]", "muster-lock", "postgresql.schema");
+        assertThatThrownBy(() -> start(notes("notes").coordination().settings(RENAMED)))
+                .hasMessageContainingAll("the cluster [shop] is running at", "muster-lock");
     }
 
     @Test
-    void a_cluster_without_a_record_causes_only_a_warning() {
-        start(tills("shop").settings(Map.of("muster.downing.strategy", "keep-oldest")));
+    @Tag("extended")
+    void a_refused_cluster_continues_with_its_data_on_a_copy_of_the_store(@TempDir Path copy) throws IOException {
+        try (Node notes = notes("notes").coordination().start()) {
+            notes.cells().get("motto", String.class).set("kept");
+        }
+        tills("shop").coordination().settings(RENAMED).start().close();
+        Files.copy(data.resolve("journal.db"), copy.resolve("journal.db"));
+        start(tills("shop").coordination());
 
-        start(tills("green"));
+        notes("notes").coordination().data(copy).settings(RENAMED).start().close();
+        Node moved = start(notes("notes").coordination().data(copy));
 
-        assertWarned("[shop]", "[Till]", "may still be running");
+        assertThat(moved.cells().get("motto", String.class).get()).hasValue("kept");
     }
 
-    private void assertWarned(String... parts) {
-        assertThat(warnings.events()).hasSize(1);
-        assertThat(warnings.events().get(0).getFormattedMessage()).contains(parts);
+    @Test
+    @Tag("slow")
+    void a_cluster_without_a_record_is_replaced_only_after_a_confirmation() {
+        tills("shop")
+                .settings(Map.of("muster.downing.strategy", "keep-oldest"))
+                .start()
+                .close();
+
+        assertThatThrownBy(() -> start(tills("green")))
+                .hasMessageContainingAll("[shop] hosts Till", "changed-settings");
+
+        start(tills("green").settings(RENAMED));
     }
 
     private static ClusterRecord read(Witness witness) {

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.risk.Risk;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.StartFailure;
-import dev.muster.runtime.config.ConfigWarnings;
-import dev.muster.runtime.config.RiskyPekkoSettings;
+import dev.muster.runtime.config.Findings;
+import dev.muster.runtime.config.IneffectiveSettings;
 import dev.muster.runtime.settings.NodeSettings;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +23,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("extended")
 class StartupPlanTest {
+    private final Findings findings = new Findings();
+
     @ParameterizedTest(name = "{0} = {1} => {2}")
     @CsvSource(
             delimiter = '|',
@@ -83,49 +86,67 @@ class StartupPlanTest {
                 new TreeSet<>(),
                 new NodeSettings.Hosting(256, 20, 1, ""));
 
-        assertThat(ConfigWarnings.forSettings(settings))
-                .hasSize(4)
-                .anyMatch(line -> line.startsWith("The setting muster.discovery.dns-name has no effect"))
-                .anyMatch(line -> line.startsWith("The setting muster.discovery.file has no effect"))
+        IneffectiveSettings.checkNetwork(settings, findings);
+
+        assertThat(riskNames()).containsExactly("muster.discovery.dns-name", "muster.discovery.file");
+        assertThat(findings.warnings())
+                .hasSize(2)
                 .anyMatch(line -> line.startsWith("No request can match the entries [shop:80, *.example.org]"))
                 .anyMatch(line -> line.startsWith("The setting muster.host is 0.0.0.0"));
-        assertThat(ConfigWarnings.forSettings(plan("muster.port", "0").settings()))
-                .isEmpty();
     }
 
     @Test
-    void warns_of_root_keys_that_resemble_muster_settings() {
-        assertThat(ConfigWarnings.forMisspelledRootKeys(Set.of("muster", "Muster", "MUSTER_PORT", "shop", "mustering")))
-                .containsExactly(
-                        "The setting MUSTER_PORT has no effect in application.conf or as a system "
-                                + "property: keys there are written in lower case with dots, such as muster.port",
-                        "The setting Muster has no effect in application.conf or as a system "
-                                + "property: keys there are written in lower case with dots, such as muster.port");
+    void reports_all_refusals_of_one_start_together_except_the_accepted_ones() {
+        Map<String, Object> settings = Map.of(
+                "muster.cluster-name", "demo",
+                "muster.discovery.dns-name", "shop",
+                "muster.persistence.postgresql.user", "shop",
+                "pekko.cluster.seed-nodes", List.of("pekko://shop@127.0.0.1:7355"),
+                "pekko.cluster.multi-data-center.self-data-center", "east",
+                "muster.accepted-risks", "of-a-later-release, Pekko.Cluster.Seed-Nodes");
+
+        assertThatThrownBy(() -> StartupPlan.create(settings, null, null, List.of()))
+                .isInstanceOf(StartFailure.class)
+                .hasMessageContainingAll(
+                        "unsafe for 3 reasons",
+                        "add \"muster.discovery.dns-name\" to muster.accepted-risks",
+                        "add \"unused-postgresql-settings\"",
+                        "once in each data center")
+                .hasMessageNotContaining("seed-nodes");
     }
 
     @Test
-    void warns_of_a_system_property_unless_the_node_a_tool_or_spring_boot_reads_it() {
+    void refuses_root_keys_that_resemble_muster_settings() {
+        IneffectiveSettings.checkRootKeys(Set.of("muster", "Muster", "MUSTER_PORT", "shop", "mustering"), findings);
+
+        assertThat(riskNames()).containsExactly("MUSTER_PORT", "Muster");
+    }
+
+    @Test
+    void refuses_a_system_property_that_resembles_a_setting_unless_the_node_a_tool_or_spring_boot_reads_it() {
         Set<String> properties = Set.of(
                 "muster.port",
                 "muster.prot",
                 "muster.joinTimeout",
                 "muster.seeds[0]",
                 "muster.webPort",
+                "muster.postgresql.url",
+                "muster.greeting",
                 "muster.demo.folder",
                 "muster.test.forks",
                 "muster.persistence.sqlite.journal.circuit-breaker.call-timeout",
                 "mustering");
 
-        assertThat(ConfigWarnings.forUnknownSystemProperties(
-                        properties, Set.of("muster.join-timeout", "muster.seeds", "muster.prot")))
-                .containsExactly(
-                        "The system property muster.prot matches no Muster setting; did you mean muster.port?",
-                        "The system property muster.webPort matches no Muster setting; did you mean "
-                                + "muster.web-port?");
+        IneffectiveSettings.checkSystemProperties(
+                properties, Set.of("muster.join-timeout", "muster.seeds", "muster.prot"), findings);
+
+        assertThat(riskNames()).containsExactly("muster.postgresql.url", "muster.prot", "muster.webPort");
+        assertThat(findings.risks().get(2).description()).endsWith("write muster.web-port");
+        assertThat(findings.warnings()).singleElement().asString().contains("muster.greeting");
     }
 
     @Test
-    void warns_of_a_pekko_setting_that_the_node_overrides() {
+    void refuses_overridden_seed_nodes_and_warns_of_an_overridden_address() {
         Config application = ConfigFactory.parseString("""
                 pekko.cluster.seed-nodes = ["pekko://shop@127.0.0.1:7355"]
                 pekko.remote.artery.canonical.port = 7355
@@ -134,13 +155,11 @@ class StartupPlanTest {
                 pekko.cluster.min-nr-of-members = ${muster.initial-nodes}
                 """);
 
-        assertThat(ConfigWarnings.forOverriddenPekkoSettings(
-                        ConfigFactory.empty(),
-                        application,
-                        plan("muster.port", "7356").config()))
+        checkPekkoSettings(application);
+
+        assertThat(riskNames()).containsExactly("pekko.cluster.seed-nodes");
+        assertThat(findings.warnings())
                 .containsExactly(
-                        "The setting pekko.cluster.seed-nodes has no effect, because the node "
-                                + "overrides it; set muster.seeds",
                         "The setting pekko.remote.artery.bind.port has no effect, because the node overrides it; set muster.bind-port",
                         "The setting pekko.remote.artery.canonical.port has no effect, because the "
                                 + "node overrides it; set muster.port");
@@ -160,8 +179,10 @@ class StartupPlanTest {
 
         Config effective = StartupPlan.create(settings, null, null, List.of()).config();
 
-        assertThat(ConfigWarnings.forOverriddenPekkoSettings(
-                        ConfigFactory.parseMap(settings), ConfigFactory.empty(), effective))
+        IneffectiveSettings.checkPekkoSettings(
+                ConfigFactory.parseMap(settings), ConfigFactory.empty(), effective, findings);
+
+        assertThat(findings.warnings())
                 .singleElement()
                 .asString()
                 .contains("pekko.cluster.gossip-interval", "move it to application.conf");
@@ -171,10 +192,10 @@ class StartupPlanTest {
     void warns_of_a_fixed_pekko_setting_that_has_no_muster_key() {
         Config application = ConfigFactory.parseString("pekko.actor.allow-java-serialization = on");
 
-        assertThat(ConfigWarnings.forOverriddenPekkoSettings(
-                        ConfigFactory.empty(),
-                        application,
-                        plan("muster.port", "7356").config()))
+        checkPekkoSettings(application);
+
+        assertThat(findings.risks()).isEmpty();
+        assertThat(findings.warnings())
                 .singleElement()
                 .asString()
                 .contains("pekko.actor.allow-java-serialization", "remove it");
@@ -190,19 +211,17 @@ class StartupPlanTest {
                 pekko.extensions += shop.Extension
                 """);
 
-        assertThat(ConfigWarnings.forOverriddenPekkoSettings(
-                        ConfigFactory.empty(),
-                        application,
-                        plan("muster.port", "7356").config()))
-                .isEmpty();
+        checkPekkoSettings(application);
+
+        assertThat(findings.risks()).isEmpty();
+        assertThat(findings.warnings()).isEmpty();
     }
 
     @Test
-    void keeps_one_outbound_lane_and_has_no_risky_setting_by_default() {
+    void keeps_one_outbound_lane() {
         Config config = plan("pekko.remote.artery.advanced.outbound-lanes", "4").config();
 
         assertThat(config.getInt("pekko.remote.artery.advanced.outbound-lanes")).isEqualTo(1);
-        assertThat(RiskyPekkoSettings.findWarnings(config)).isEmpty();
     }
 
     @ParameterizedTest
@@ -211,12 +230,22 @@ class StartupPlanTest {
         "pekko.cluster.multi-data-center.self-data-center, east, once in each data center",
         "pekko.coordinated-shutdown.phases.muster-leave.enabled, off, loses accepted tells"
     })
-    void names_the_consequence_of_a_pekko_setting_that_breaks_a_guarantee(
+    void refuses_a_pekko_setting_that_breaks_a_guarantee_unless_it_is_accepted(
             String key, String value, String consequence) {
-        assertThat(RiskyPekkoSettings.findWarnings(plan(key, value).config()))
-                .singleElement()
-                .asString()
-                .contains(key, consequence);
+        Map<String, Object> accepted = Map.of("muster.cluster-name", "demo", key, value, "muster.accepted-risks", key);
+
+        assertThatThrownBy(() -> plan(key, value)).hasMessageContainingAll(key, consequence);
+        assertThat(StartupPlan.create(accepted, null, null, List.of()).config().getString(key))
+                .isEqualTo(value);
+    }
+
+    private void checkPekkoSettings(Config application) {
+        IneffectiveSettings.checkPekkoSettings(
+                ConfigFactory.empty(), application, plan("muster.port", "7356").config(), findings);
+    }
+
+    private List<String> riskNames() {
+        return findings.risks().stream().map(Risk::name).toList();
     }
 
     @Test

@@ -158,7 +158,7 @@ public final class TypeProtocols {
                         + "; declare it once, as a constant, or use two names");
             }
         }
-        definition.warnAboutDefaults();
+        definition.warnAboutUndeclaredRetries();
         return new WorkflowType(type.type(), definition.stepNames());
     }
 

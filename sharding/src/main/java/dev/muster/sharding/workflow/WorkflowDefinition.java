@@ -204,32 +204,27 @@ public final class WorkflowDefinition<P> implements WorkflowSteps<P> {
                 validateUndoOptions(branch);
             }
         }
+        validateSkippedDecisions();
     }
 
-    /** Warns about declarations that are valid, but leave a decision to a default that may not be meant. */
-    public void warnAboutDefaults() {
-        warnAboutUndeclaredRetries();
-        warnAboutSkippedDecisions();
-    }
-
-    /** Existing programs depend on this edge, and a condition does not show whether it retires its step. */
-    private void warnAboutSkippedDecisions() {
+    /** The step that is declared next may be the one that the decision guards, such as an approval. */
+    private void validateSkippedDecisions() {
         for (StepDefinition<P, ?> step : steps.values()) {
             String following = graph().declaredAfter(step.name());
-            if (step.isConditional()
-                    && step.namesOnlyOutcomes()
-                    && !graph().targetsAfterSuccess(step.name()).stream().allMatch(following::equals)) {
-                LOG.warn(
-                        "The step [{}] of {} selects the next step, and has when(...) but no next(...). If its condition is false, the workflow continues at {} without a decision. Declare next(...) to confirm or change that",
-                        step.name(),
-                        workflowClass.getSimpleName(),
-                        following.equals(StepGraph.END) ? "the end" : "[" + following + "]");
-            }
+            require(
+                    !step.isConditional()
+                            || !step.namesOnlyOutcomes()
+                            || graph().targetsAfterSuccess(step.name()).stream().allMatch(following::equals),
+                    step::name,
+                    "selects the next step, and has when(...) but no next(...). If its condition were false, the"
+                            + " workflow would continue at "
+                            + (following.equals(StepGraph.END) ? "the end" : "[" + following + "]")
+                            + " without a decision. Declare next(...) to confirm or change that");
         }
     }
 
     /** Warns about each step for which Muster would have to infer whether another try repeats its branches. */
-    private void warnAboutUndeclaredRetries() {
+    public void warnAboutUndeclaredRetries() {
         for (StepDefinition<P, ?> step : steps.values()) {
             Branches<P> branches = step.branches();
             if (branches != null

@@ -10,7 +10,6 @@ import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.Witness;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +30,10 @@ import org.slf4j.Logger;
  * cluster's record has no voters, or if they do not answer a {@link RecordChallenge}. In the second case the node also
  * empties the record, so that members that were only paused stop when they resume.
  *
+ * <p>The built-in types hold locks, cells, limits, schedules, consumers and views. Every application uses the same ids for
+ * them, so they belong to one cluster, which the record names too. Another cluster gets them only if its operator confirms
+ * the change of name, and their owner is not running with them.
+ *
  * <p>Clusters that start together are ordered by the fence of the settings record. A cluster is in its own record
  * before it {@linkplain #claim claims} its types, and its first claim always writes. A competing claim therefore either
  * sees its voters, or is stored first and is seen by it.
@@ -41,6 +44,9 @@ public final class OtherClusters {
     /** The key for the cluster that runs without a type, although {@code hosted-by} still names it for its data. */
     private static final String RELEASED_BY = "released-by";
 
+    /** The key for the cluster that owns a built-in type. Nodes of 439c92586 overwrite {@code hosted-by} at each start. */
+    private static final String OWNED_BY = "owned-by";
+
     private static final String CLUSTER_ID = "cluster-id";
     private static final String BUILT_IN_TYPE_PREFIX = "muster-";
     private static final String REMEDY = "To run both, give each its own muster.persistence.postgresql.schema,"
@@ -50,42 +56,56 @@ public final class OtherClusters {
     private static final Logger LOG = OneLineLogger.of(OtherClusters.class);
 
     private final String clusterName;
+    private final boolean isRenameConfirmed;
     private final NodeId self;
     private final LongSupplier clusterId;
     private final Function<String, Witness> openWitness;
     private final Map<String, Witness> witnesses = new HashMap<>();
-    private final Set<String> reportedClusters = new HashSet<>();
 
     /**
      * Creates the check for one node.
      *
+     * @param isRenameConfirmed whether the operator has confirmed that this cluster replaces the one in the store
      * @param clusterId returns the id of this node's cluster once the node has joined
      * @param openWitness opens the record of the cluster with a given name
      */
     public OtherClusters(
-            String clusterName, NodeId self, LongSupplier clusterId, Function<String, Witness> openWitness) {
+            String clusterName,
+            boolean isRenameConfirmed,
+            NodeId self,
+            LongSupplier clusterId,
+            Function<String, Witness> openWitness) {
         this.clusterName = clusterName;
+        this.isRenameConfirmed = isRenameConfirmed;
         this.self = self;
         this.clusterId = clusterId;
         this.openWitness = openWitness;
     }
 
     /**
-     * Checks the clusters that host any of this node's stored types.
+     * Checks the clusters that host or own any of this node's stored types.
      *
-     * @throws StartupRejectedException if one of them is running and hosts a type of the application
+     * @throws StartupRejectedException if this cluster must not take a type from one of them
      */
     void check(SettingsRecord settings, Set<String> types) {
         SortedMap<String, Set<String>> typesByHost = new TreeMap<>();
         for (String type : types) {
-            settings.get(type, HOSTED_BY)
-                    .filter(host -> !host.isEmpty() && !host.equals(clusterName))
-                    .filter(host -> !settings.get(type, RELEASED_BY).equals(Optional.of(host)))
+            findOtherHost(settings, type)
                     .ifPresent(host -> typesByHost
                             .computeIfAbsent(host, unused -> new TreeSet<>())
                             .add(type));
         }
-        typesByHost.forEach((host, shared) -> checkHost(host, shared, settings.isClusterRecordUnused(host)));
+        typesByHost.forEach((host, shared) -> checkHost(host, shared, settings));
+    }
+
+    private Optional<String> findOtherHost(SettingsRecord settings, String type) {
+        return settings.get(type, OWNED_BY)
+                .or(() -> settings.get(type, HOSTED_BY))
+                .filter(host -> !host.isEmpty() && !host.equals(clusterName));
+    }
+
+    private static boolean isBuiltIn(String type) {
+        return type.startsWith(BUILT_IN_TYPE_PREFIX);
     }
 
     /**
@@ -97,6 +117,9 @@ public final class OtherClusters {
     SettingsRecord claim(SettingsRecord settings, Set<String> types, Predicate<String> isHostedByMember) {
         check(settings, types);
         SettingsRecord next = settings.withValuesOf(SettingsRecord.EMPTY, types, RELEASED_BY);
+        for (String type : types) {
+            next = isBuiltIn(type) ? next.with(type, OWNED_BY, clusterName) : next;
+        }
         for (String type : settings.scopesWith(HOSTED_BY, clusterName::equals)) {
             if (!types.contains(type) && !isHostedByMember.test(type)) {
                 next = next.with(type, RELEASED_BY, clusterName);
@@ -106,22 +129,34 @@ public final class OtherClusters {
                 SettingsRecord.scopeOfCluster(clusterName), CLUSTER_ID, Long.toHexString(clusterId.getAsLong()));
     }
 
-    private void checkHost(String host, Set<String> shared, boolean isRecordUnused) {
+    private void checkHost(String host, Set<String> shared, SettingsRecord settings) {
+        List<String> builtIn = shared.stream().filter(OtherClusters::isBuiltIn).toList();
+        if (!builtIn.isEmpty() && !isRenameConfirmed) {
+            throw new StartupRejectedException("the locks, cells, limits, schedules, consumers or views in this store ("
+                    + String.join(", ", builtIn) + ") belong to the cluster [" + host + "], so the cluster ["
+                    + clusterName + "] cannot use them. " + REMEDY + ". " + renameRemedy(host));
+        }
+        List<String> inUse = shared.stream()
+                .filter(type -> !settings.get(type, RELEASED_BY).equals(Optional.of(host)))
+                .toList();
+        if (inUse.isEmpty()) {
+            return;
+        }
         Witness witness = witnesses.computeIfAbsent(host, openWitness);
         ClusterRecord record = SettingsStore.withRetries(() -> SettingsStore.await(witness.read()));
-        List<String> applicationTypes = shared.stream()
-                .filter(type -> !type.startsWith(BUILT_IN_TYPE_PREFIX))
-                .toList();
-        if (!applicationTypes.isEmpty() && RecordMarks.isAnswering(record)) {
-            requireStopped(host, witness, record, applicationTypes);
-        } else if ((isRecordUnused || !record.voters().isEmpty()) && reportedClusters.add(host)) {
-            LOG.warn(
-                    "The cluster [{}] uses the entity types {} in this store too, and may still be running. If it is,"
-                            + " the two clusters compete for those entities. {}",
-                    host,
-                    shared,
-                    REMEDY);
+        if (RecordMarks.isAnswering(record) && !settings.isClusterRecordUnused(host)) {
+            requireStopped(host, witness, record, inUse);
+        } else if ((settings.isClusterRecordUnused(host) || !record.voters().isEmpty()) && !isRenameConfirmed) {
+            throw new StartupRejectedException("the cluster [" + host + "] hosts " + String.join(", ", inUse)
+                    + " in this store, and keeps no cluster record that shows whether it is running. " + REMEDY + ". "
+                    + renameRemedy(host));
         }
+    }
+
+    private String renameRemedy(String host) {
+        return "If [" + clusterName + "] replaces [" + host + "], or this store is a copy that is meant for ["
+                + clusterName + "], make sure that [" + host + "] does not run on it, and start once with \""
+                + StoreChecks.CLUSTER_NAME + "\" in " + StoreChecks.CHANGED_SETTINGS;
     }
 
     private void requireStopped(String host, Witness witness, ClusterRecord first, List<String> types) {

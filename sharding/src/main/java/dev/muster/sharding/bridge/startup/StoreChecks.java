@@ -51,9 +51,9 @@ public final class StoreChecks {
     /** The setting that lists the types whose pending work this release abandons. */
     static final String RETIRED_TYPES = "muster.retired-types";
 
-    private static final String CHANGED_SETTINGS = "muster.changed-settings";
+    static final String CHANGED_SETTINGS = "muster.changed-settings";
     static final String SHARDS = "muster.shards";
-    private static final String CLUSTER_NAME = "muster.cluster-name";
+    static final String CLUSTER_NAME = "muster.cluster-name";
     private static final String LARGEST_MESSAGE = "muster.largest-message";
     private static final String EVENT_LOG = "muster.persistence.cassandra.journal.event-log";
     private static final List<String> CHANGEABLE_SETTINGS = List.of(SHARDS, CLUSTER_NAME, EVENT_LOG);
@@ -516,6 +516,11 @@ public final class StoreChecks {
             }
         }
         return next;
+    }
+
+    /** Returns whether the operator has confirmed that this cluster replaces one with another name. */
+    public boolean isRenameConfirmed() {
+        return isChangeConfirmed(CLUSTER_NAME);
     }
 
     private boolean isChangeConfirmed(String key) {

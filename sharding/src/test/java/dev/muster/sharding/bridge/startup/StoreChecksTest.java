@@ -1,9 +1,11 @@
 package dev.muster.sharding.bridge.startup;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.NodeId;
 import dev.muster.sharding.Counter;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityType;
@@ -31,6 +33,8 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the checks of a starting node against an in-memory store. The {@code runtime} module tests them on
@@ -54,6 +58,24 @@ class StoreChecksTest {
     private final Set<String> hostedByMembers = new HashSet<>(Set.of("Counter", "Order"));
     private ReleaseContract contract = CONTRACT;
     private SettingsRecord recorded = SettingsRecord.parse("Bank muster.shards=1\nBank hosted-by=shop");
+
+    @ParameterizedTest
+    @ValueSource(strings = {"muster-lock owned-by=shop\nmuster-lock hosted-by=billing", "muster-lock hosted-by=shop"})
+    void a_built_in_type_stays_with_its_owner_or_else_with_its_last_host(String stored) {
+        SettingsRecord settings = SettingsRecord.parse(stored);
+
+        SettingsRecord claimed = startingIn("shop").claim(settings, Set.of("muster-lock"), type -> false);
+
+        assertThat(claimed.get("muster-lock", "owned-by")).hasValue("shop");
+        assertThatThrownBy(() -> startingIn("billing").check(settings, Set.of("muster-lock")))
+                .hasMessageContaining("belong to the cluster [shop]");
+    }
+
+    private static OtherClusters startingIn(String cluster) {
+        return new OtherClusters(cluster, false, new NodeId("127.0.0.1", 7355, 1), () -> 1, name -> {
+            throw new AssertionError("the owner is not challenged");
+        });
+    }
 
     static final class Order extends DurableEntity<Order, Long> {
         Order() {
