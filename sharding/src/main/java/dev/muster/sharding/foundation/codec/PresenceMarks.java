@@ -6,15 +6,10 @@ import com.fasterxml.jackson.core.JsonParser.NumberType;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.JsonSerializable;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
@@ -87,42 +82,6 @@ public final class PresenceMarks extends BeanSerializerModifier {
         return names;
     }
 
-    /** Parses an encoded value into a tree in which a marked value is not empty, and is written with its mark. */
-    static JsonNode readTree(Cbor encoded) {
-        JsonNode tree = WireCodec.readTree(encoded.bytes());
-        try (CBORParser in = (CBORParser) WireCodec.createParser(encoded.bytes())) {
-            in.nextToken();
-            wrapMarked(tree, in);
-        } catch (IOException malformed) {
-            throw new UncheckedIOException(malformed);
-        }
-        return tree;
-    }
-
-    /** Returns a node of {@link #readTree} without its mark. */
-    static JsonNode unmark(JsonNode node) {
-        return node instanceof POJONode wrapper && wrapper.getPojo() instanceof Marked marked ? marked.value() : node;
-    }
-
-    /** Walks a node and its tokens side by side. */
-    private static void wrapMarked(JsonNode node, CBORParser in) throws IOException {
-        if (in.isExpectedStartArrayToken()) {
-            for (int index = 0; in.nextToken() != JsonToken.END_ARRAY; index++) {
-                wrapMarked(node.path(index), in);
-            }
-        } else if (in.isExpectedStartObjectToken()) {
-            while (in.nextToken() == JsonToken.FIELD_NAME) {
-                String name = in.currentName();
-                JsonNode child = node.path(name);
-                in.nextToken();
-                if (in.getCurrentTag() == TAG && node instanceof ObjectNode record) {
-                    record.putPOJO(name, new Marked(child));
-                }
-                wrapMarked(child, in);
-            }
-        }
-    }
-
     /** Adds the marks that every encoding of a bean or a Kotlin class has. */
     static void markReplacedDefaults(Class<?> owner, List<BeanPropertyWriter> properties) {
         if (owner.isRecord() || !Component.isRecordLike(owner)) {
@@ -193,22 +152,6 @@ public final class PresenceMarks extends BeanSerializerModifier {
             return !KotlinClass.isUnit(type) && Component.listOf(type).isEmpty();
         }
         return type.isArray() ? Array.getLength(value) == 0 : EMPTY_VALUES.contains(value);
-    }
-
-    private record Marked(JsonNode value) implements JsonSerializable {
-        @Override
-        public void serialize(JsonGenerator out, SerializerProvider provider) throws IOException {
-            if (out instanceof CBORGenerator cbor) {
-                cbor.writeTag(TAG);
-            }
-            value.serialize(out, provider);
-        }
-
-        @Override
-        public void serializeWithType(JsonGenerator out, SerializerProvider provider, TypeSerializer unused)
-                throws IOException {
-            serialize(out, provider);
-        }
     }
 
     private static final class Marker extends BeanPropertyWriter {
