@@ -298,7 +298,7 @@ class SharedValuesTest {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {
                 subscription.request(Long.MAX_VALUE);
-                received.thenRun(subscription::cancel);
+                CompletableFuture<?> unused = received.thenRun(subscription::cancel);
             }
 
             @Override

@@ -5,14 +5,13 @@ import dev.muster.crdt.causal.DotStore;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Write;
 import java.lang.ref.SoftReference;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -68,7 +67,7 @@ public final class SetAliases {
 
     private static final class Index {
         private final Element<?> element;
-        private final Map<ByteBuffer, Set<ByteBuffer>> aliasesByOwn = new HashMap<>();
+        private final Map<byte[], Set<byte[]>> aliasesByOwn = new TreeMap<>(Arrays::compareUnsigned);
         private DotStore indexed;
 
         Index(Element<?> element, Key key) {
@@ -78,17 +77,13 @@ public final class SetAliases {
 
         synchronized List<byte[]> find(DotStore writes, Predicate<byte[]> contains, byte[] own) {
             follow(writes, contains);
-            return aliasesByOwn.getOrDefault(ByteBuffer.wrap(own), Set.of()).stream()
-                    .map(ByteBuffer::array)
-                    .sorted(Arrays::compareUnsigned)
-                    .toList();
+            return List.copyOf(aliasesByOwn.getOrDefault(own, Set.of()));
         }
 
         synchronized int countDuplicates(DotStore writes, Predicate<byte[]> contains) {
             follow(writes, contains);
             return aliasesByOwn.entrySet().stream()
-                    .mapToInt(value -> value.getValue().size()
-                            - (contains.test(value.getKey().array()) ? 0 : 1))
+                    .mapToInt(value -> value.getValue().size() - (contains.test(value.getKey()) ? 0 : 1))
                     .sum();
         }
 
@@ -99,14 +94,16 @@ public final class SetAliases {
                 byte[] stored = Arrays.copyOf(write.content(), write.content().length - suffixBytes);
                 byte[] own = encodeAgain(element, stored);
                 if (!Arrays.equals(own, stored)) {
-                    Set<ByteBuffer> aliases =
-                            aliasesByOwn.computeIfAbsent(ByteBuffer.wrap(own), first -> new HashSet<>());
+                    Set<byte[]> aliases =
+                            aliasesByOwn.computeIfAbsent(own, first -> new TreeSet<>(Arrays::compareUnsigned));
                     if (contains.test(stored)) {
-                        aliases.add(ByteBuffer.wrap(stored));
+                        aliases.add(stored);
                     } else {
-                        aliases.remove(ByteBuffer.wrap(stored));
+                        aliases.remove(stored);
                     }
-                    aliasesByOwn.remove(ByteBuffer.wrap(own), Set.of());
+                    if (aliases.isEmpty()) {
+                        aliasesByOwn.remove(own);
+                    }
                 }
             };
             indexed.forEachDifference(writes, onChange, onChange);

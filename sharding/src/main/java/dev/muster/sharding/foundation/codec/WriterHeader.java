@@ -37,7 +37,8 @@ record WriterHeader(boolean isMarked, Set<Integer> foreignFields) {
         for (int hash : hashes) {
             out.put(TAG).putInt(hash);
         }
-        return new Cbor(out.put(value.bytes()).array());
+        out.put(value.bytes());
+        return new Cbor(out.array());
     }
 
     static WriterHeader of(Cbor encoded) {
