@@ -3,6 +3,7 @@ package dev.muster.kotlin
 import dev.muster.sharding.DurableEntity
 import dev.muster.sharding.Request
 import dev.muster.sharding.Wire
+import dev.muster.sharding.foundation.codec.InitialValues
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException
 import dev.muster.sharding.foundation.protocol.RolloutGuard
 import dev.muster.sharding.foundation.protocol.TypeProtocol
@@ -10,6 +11,9 @@ import dev.muster.sharding.foundation.protocol.UpcastRegistry
 import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatThrownBy
 import org.junit.jupiter.api.Test
+import java.time.Instant
+import java.time.LocalDate
+import java.util.UUID
 
 /** The new release adds properties with defaults, so that null and false are values in them. */
 class KotlinDefaultsRolloutTest {
@@ -74,5 +78,22 @@ class KotlinDefaultsRolloutTest {
         }
 
         assertThat(values).containsExactly("plan", "newsletter")
+    }
+
+    data class Visit(
+        val name: String,
+        val state: Old.State,
+        val day: LocalDate,
+        val seen: Instant = Instant.now(),
+        val token: UUID = UUID.randomUUID(),
+        val title: String = name + "!",
+        val since: Instant = Instant.EPOCH,
+    )
+
+    @Test
+    fun a_default_that_depends_on_the_clock_or_on_chance_is_changing() {
+        val changing = listOf("seen", "token", "title", "since").filter { InitialValues.isChanging(Visit::class.java, it) }
+
+        assertThat(changing).containsExactly("seen", "token")
     }
 }

@@ -20,6 +20,7 @@ import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.entity.Activation;
 import dev.muster.sharding.core.entity.OutboxSender;
 import dev.muster.sharding.core.pipe.OwnedResources;
+import dev.muster.sharding.foundation.codec.StateStructure.Use;
 import dev.muster.sharding.foundation.protocol.CodecRoundTrip;
 import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
@@ -256,7 +257,7 @@ public final class KitHost<E extends Entity<E>> {
             settle();
         }
         if (protocol.isEventSourced()) { // A node would only log that it cannot store a snapshot.
-            protocol.decodeState(protocol.encodeState(behavior.state()));
+            protocol.decodeState(protocol.encodeState(protocol.toRestartedState(behavior.state(), Use.COPIED_STATE)));
         }
     }
 

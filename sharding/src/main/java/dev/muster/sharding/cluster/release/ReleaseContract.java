@@ -268,7 +268,8 @@ public record ReleaseContract(
                         .flatMap(current -> SchemaComparison.findOverlap(protocol.schema(), current).certain().stream())
                         .filter(protocol::hasChangingInitialValue)
                         .map(added -> protocol.name() + ": stored data lacks the new field " + added.name() + " of "
-                                + added.recordName() + ", whose initial value would differ after each restart; set it"
+                                + added.recordName()
+                                + ", whose initial value would differ after each restart; use a constant, set it"
                                 + " where the object is created, or write a new version with an upcast"))
                 .distinct()
                 .toList();

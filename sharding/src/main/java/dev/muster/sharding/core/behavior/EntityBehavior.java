@@ -10,8 +10,9 @@ import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
-import dev.muster.sharding.foundation.codec.StateMemento;
+import dev.muster.sharding.foundation.codec.StateStructure.Use;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.protocol.UpcastRegistry;
 import dev.muster.sharding.foundation.request.ActivationTell;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -79,8 +80,9 @@ public final class EntityBehavior {
     private @Nullable FeatureSource features;
     private long handlerCount;
     private boolean isEvaluatingQuery;
-    private boolean hasAppliedInPlace;
-    private boolean hasReturnedArgument;
+
+    /** Null unless the entity stores its state with each write. */
+    private @Nullable TypeProtocol durableProtocol;
 
     /** Null if the state cannot be changed in place. */
     private @Nullable StateGuard stateGuard;
@@ -279,6 +281,18 @@ public final class EntityBehavior {
         stateGuard = guard;
     }
 
+    public void setDurableProtocol(TypeProtocol protocol) {
+        durableProtocol = protocol;
+    }
+
+    /** Returns the state that a write stores, and with which the entity then continues. */
+    private Object toStoredState(Object next) {
+        return durableProtocol == null
+                ? next
+                : durableProtocol.toRestartedState(
+                        next, stateGuard != null && stateGuard.hasChanged() ? Use.CHANGED_STATE : Use.COPIED_STATE);
+    }
+
     /** Returns the state to the entity's own code, which may change it in place. */
     Object exposeState() {
         Object current = state();
@@ -300,11 +314,6 @@ public final class EntityBehavior {
         if (stateGuard != null) {
             stateGuard.onStateReplaced();
         }
-    }
-
-    /** Returns whether {@code apply} has changed the state in place, or may have done so for the latest event. */
-    public boolean appliesInPlace() {
-        return hasAppliedInPlace || hasReturnedArgument;
     }
 
     /** Replaces the current state with a stored state or snapshot during recovery. */
@@ -527,7 +536,7 @@ public final class EntityBehavior {
     }
 
     private List<BehaviorOutput> storeBefore(BehaviorOutput reply) {
-        pendingWrite = PendingWrite.of(state(), null)
+        pendingWrite = PendingWrite.of(toStoredState(state()), null)
                 .withPrecomputedReply(reply)
                 .withDeliveryEntries(handlers.entriesForStoredReply());
         return List.of(new BehaviorOutput.StoreDeliveryState());
@@ -866,8 +875,9 @@ public final class EntityBehavior {
             return beginPersist((Effect.Write<Object, ?>) write);
         }
         if (effect instanceof Effect.Save<?, ?> save) {
-            pendingWrite = PendingWrite.of(save.next(), (Function<Object, ?>) save.reply());
-            return List.of(new BehaviorOutput.Save(save.next()));
+            Object next = toStoredState(save.next());
+            pendingWrite = PendingWrite.of(next, (Function<Object, ?>) save.reply());
+            return List.of(new BehaviorOutput.Save(next));
         }
         if (effect instanceof Effect.Forget<?, ?> forget) {
             pendingWrite = PendingWrite.of(state(), (Function<Object, ?>) forget.reply());
@@ -884,7 +894,7 @@ public final class EntityBehavior {
                 && next.afterCommitActions().isEmpty()) {
             return List.of(computeReply(next));
         }
-        pendingWrite = next;
+        pendingWrite = durableProtocol == null ? next : next.withNextState(toStoredState(state()));
         return List.of(
                 write.events().isEmpty()
                         ? new BehaviorOutput.StoreDeliveryState()
@@ -899,22 +909,16 @@ public final class EntityBehavior {
         return next;
     }
 
-    @SuppressWarnings("ReferenceEquality") // Identity shows a change in place.
     private Object stateAfterEvent(Object before, Object event) {
         if (applyEvent == null) {
             throw new IllegalStateException(
                     handlers.typeName() + " has no state because it is not a persistent entity");
         }
-        // An apply that ignores an event returns its argument too, so only a change is proof.
-        StateMemento memento =
-                hasReturnedArgument && !hasAppliedInPlace && stateGuard != null ? StateMemento.of(before) : null;
         Object after = applyEvent.apply(before, event);
         if (after == null) {
             throw new IllegalStateException("apply of " + handlers.typeName() + " must not return null, did for "
                     + event.getClass().getSimpleName());
         }
-        hasAppliedInPlace |= memento != null && memento.hasChanged();
-        hasReturnedArgument = after == before;
         return after;
     }
 

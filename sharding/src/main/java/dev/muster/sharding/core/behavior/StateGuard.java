@@ -30,9 +30,13 @@ public final class StateGuard {
         }
     }
 
+    boolean hasChanged() {
+        return memento != null && memento.hasChanged();
+    }
+
     /** Returns an effect that {@link #undo} does not change. */
     Effect<?> detach(Effect<?> effect, @Nullable Class<?> request) {
-        if (memento == null || !memento.hasChanged()) {
+        if (!hasChanged()) {
             memento = null;
         } else if (effect instanceof Effect.Reply<?> reply) {
             Object copy = copyReply(request, reply.value());

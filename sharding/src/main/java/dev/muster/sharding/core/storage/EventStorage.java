@@ -174,7 +174,7 @@ final class EventStorage implements EntityStorage {
             try {
                 StateBackup backup = new StateBackup(
                         type.protocol(),
-                        type.protocol().encodeState(instance.behavior().state()));
+                        type.protocol().encodeSnapshot(instance.behavior().state()));
                 undoApply = behavior -> behavior.restoreState(backup.restore(behavior.state()));
             } catch (UnserializableMessage unserializable) { // Such an entity works without snapshots.
                 undoApply = behavior -> {

@@ -166,11 +166,7 @@ final class SnapshotWriter {
         DeliveryTracker tracker = instance.trackerIfPresent();
         try {
             return new StoredState(
-                    storage.type()
-                            .protocol()
-                            .encodeState(
-                                    instance.behavior().state(),
-                                    instance.behavior().appliesInPlace()),
+                    storage.type().protocol().encodeSnapshot(instance.behavior().state()),
                     EntityGenerations.addErasureTo(
                             counter().addCheckpointsTo(tracker == null ? DeliveryRecord.EMPTY : tracker.snapshot()),
                             erasedAtNr));

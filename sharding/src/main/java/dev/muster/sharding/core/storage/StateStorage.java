@@ -110,6 +110,7 @@ final class StateStorage implements EntityStorage {
 
     @Override
     public void recover(Instance instance) {
+        instance.behavior().setDurableProtocol(type.protocol());
         reportWhenComplete(acquire().thenCompose(stored -> recoverFrom(instance, stored)));
     }
 

@@ -13,17 +13,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.time.Duration;
-import java.time.LocalDate;
-import java.time.Year;
-import java.time.YearMonth;
-import java.time.ZoneId;
-import java.time.ZoneOffset;
-import java.time.temporal.Temporal;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.Date;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -34,11 +26,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #restore} runs the constructor and the setters, because they rebuild what is not stored. It then assigns
  * each stored value that they have not reproduced to its field. Thread safe.
  */
-public final class BeanClass implements RecordLikeClass {
+final class BeanClass implements RecordLikeClass {
     private static final ClassValue<Boolean> IS_BEAN = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
@@ -101,7 +91,7 @@ public final class BeanClass implements RecordLikeClass {
         return IS_BEAN.get(type);
     }
 
-    public static BeanClass of(Class<?> type) {
+    static BeanClass of(Class<?> type) {
         return CACHE.get(type);
     }
 
@@ -127,6 +117,17 @@ public final class BeanClass implements RecordLikeClass {
                                 property -> property.component().name().equals(name) && !properties.contains(property));
     }
 
+    /** Returns the value of the field behind a component; null if it has no such field. */
+    @Nullable
+    Object readField(Object bean, String name) {
+        for (Property property : properties) {
+            if (property.field() != null && property.component().name().equals(name)) {
+                return FieldComparison.read(property.field(), bean);
+            }
+        }
+        return null;
+    }
+
     boolean isInternal(int index) {
         return properties.get(index).isInternal();
     }
@@ -150,34 +151,6 @@ public final class BeanClass implements RecordLikeClass {
 
     boolean hasInitialContent(Object owner, int index) {
         return isInitial(owner, index, BeanValues::hasSameContent);
-    }
-
-    /** Compares two new instances that are created at different times, and dates with the calendar. */
-    public boolean hasChangingInitialValue(String wireName) {
-        int index = components.stream().map(WireNames::nameOf).toList().indexOf(wireName);
-        if (index < 0 || !hasDefault(index) || creator.getParameterCount() > 0) {
-            return false;
-        }
-        try {
-            Object first = readInitial(index);
-            boolean mayCountSeconds = first instanceof Temporal
-                    || first instanceof Date
-                    || (first instanceof Number number && number.longValue() > Integer.MAX_VALUE / 2);
-            LockSupport.parkNanos(Duration.ofMillis(mayCountSeconds ? 1002 : 2).toNanos());
-            ZoneId zone = ZoneId.systemDefault();
-            return !BeanValues.hasSameContent(first, readInitial(index))
-                    || Stream.of(zone, ZoneOffset.UTC)
-                            .flatMap(any -> Stream.<Object>of(LocalDate.now(any), YearMonth.now(any), Year.now(any)))
-                            .anyMatch(today -> today.equals(first));
-        } catch (ReflectiveOperationException | IllegalStateException needsValues) {
-            return false;
-        }
-    }
-
-    private @Nullable Object readInitial(int index) throws ReflectiveOperationException {
-        BitSet all = new BitSet();
-        all.set(0, components.size());
-        return components.get(index).readValue(create(new Object[components.size()], all));
     }
 
     /** Avoids passing the owner's values to another instance, whose setters or constructor may point them at it. */

@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Date;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -73,6 +75,10 @@ final class BeanValues {
             return set.clone();
         } else if (value instanceof TreeSet<?> set) {
             return set.clone();
+        } else if (value instanceof EnumSet<?> set) {
+            return set.clone();
+        } else if (value instanceof EnumMap<?, ?> map) {
+            return map.clone();
         } else if (value instanceof Date date) {
             return date.clone();
         } else if (value instanceof HashMap<?, ?> map) {
@@ -81,20 +87,23 @@ final class BeanValues {
         return value instanceof TreeMap<?, ?> map ? map.clone() : value;
     }
 
-    /** Replaces the contents of a collection or a map, unless it rejects that. */
+    /** Replaces the contents of a collection or a map, and returns whether it has accepted all of them. */
     @SuppressWarnings("unchecked") // Both are values of the same field.
-    static void refill(Object container, @Nullable Object contents) {
+    static boolean refill(Object container, @Nullable Object contents) {
         try {
             if (container instanceof Collection<?> target && contents instanceof Collection<?> elements) {
                 target.clear();
                 ((Collection<Object>) target).addAll(elements);
+                return target.size() == elements.size();
             } else if (container instanceof Map<?, ?> target && contents instanceof Map<?, ?> entries) {
                 target.clear();
                 ((Map<Object, Object>) target).putAll(entries);
+                return target.size() == entries.size();
             }
         } catch (RuntimeException ignored) {
             // The caller replaces a container that still differs.
         }
+        return false;
     }
 
     /** Visits a bean, or the beans in a container, but not the beans inside those. */

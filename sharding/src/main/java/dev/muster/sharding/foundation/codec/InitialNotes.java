@@ -21,6 +21,7 @@ import java.util.Base64;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,12 +45,20 @@ public final class InitialNotes {
     /** The first key of a bean whose stored values win over its setters. */
     static final String COMPLETE = "@=";
 
+    private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d");
+
     private InitialNotes() {}
 
     /** A parsed note. Its {@code content} is empty if the component follows or is omitted. */
     record Note(String name, String content) {
         byte[] bytes() {
             return Base64.getDecoder().decode(content);
+        }
+
+        /** A setter that reproduces a date on the day of the write may have read it from the clock. */
+        boolean isDate() {
+            return !content.isEmpty()
+                    && DATE.matcher(WireCodec.readTree(bytes()).asText()).lookingAt();
         }
     }
 
@@ -59,16 +68,24 @@ public final class InitialNotes {
         return end < 0 ? null : new Note(key.substring(1, end), key.substring(end + 1));
     }
 
-    /** Makes {@link #COMPLETE} the first key of each bean. */
+    /** Makes {@link #COMPLETE} the first key of each bean, and adds the {@link CollectionNotes}. */
     static final class HeaderModifier extends BeanSerializerModifier {
         private static final long serialVersionUID = 1L;
 
         @Override
         public BeanSerializerBuilder updateBuilder(
                 SerializationConfig config, BeanDescription bean, BeanSerializerBuilder builder) {
-            if (BeanClass.isBean(bean.getBeanClass()) && builder.hasProperties()) {
-                List<BeanPropertyWriter> writers = new ArrayList<>(builder.getProperties());
-                writers.add(0, new HeaderWriter(writers.get(0)));
+            if (Component.isRecordLike(bean.getBeanClass()) && builder.hasProperties()) {
+                List<BeanPropertyWriter> writers = new ArrayList<>();
+                if (BeanClass.isBean(bean.getBeanClass())) {
+                    writers.add(new HeaderWriter(builder.getProperties().get(0)));
+                }
+                for (BeanPropertyWriter component : builder.getProperties()) {
+                    if (CollectionNotes.appliesTo(component.getType())) {
+                        writers.add(new CollectionNotes.Writer(component));
+                    }
+                    writers.add(component);
+                }
                 builder.setFilteredProperties(null);
                 builder.setProperties(writers);
             }

@@ -37,7 +37,7 @@ record ObjectLayout(Kind kind, List<Link> links, List<Field> variables, List<Fie
         OPAQUE
     }
 
-    record Link(Field field, boolean hasMutableElements) {
+    record Link(Field field, JavaType type, boolean hasMutableElements) {
         boolean isTransient() {
             return Modifier.isTransient(field.getModifiers());
         }
@@ -69,7 +69,7 @@ record ObjectLayout(Kind kind, List<Link> links, List<Field> variables, List<Fie
                 }
                 JavaType declared = WireCodec.typeFactory().constructType(field.getGenericType());
                 if (mayBeMutable(declared)) {
-                    links.add(new Link(field, mayHaveMutableElements(declared)));
+                    links.add(new Link(field, declared, mayHaveMutableElements(declared)));
                 }
                 if (!Modifier.isFinal(field.getModifiers())) {
                     (Modifier.isTransient(field.getModifiers()) ? transients : variables).add(field);

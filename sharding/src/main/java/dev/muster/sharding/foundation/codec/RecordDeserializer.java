@@ -118,6 +118,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                 constructor == null && BeanClass.isBean(type.getRawClass()) ? BeanClass.of(type.getRawClass()) : null;
         Object mode = context.getAttribute(Mode.class);
         String initialName = null;
+        String collectionNote = "";
         boolean isComplete = mode == Mode.OUTPUT;
         FieldPlacements trial = bean == null ? null : (FieldPlacements) context.getAttribute(FieldPlacements.class);
         int position = -1;
@@ -126,7 +127,10 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             String key = in.currentName();
             InitialNotes.Note note = in.nextToken() == JsonToken.VALUE_NULL ? InitialNotes.parse(key) : null;
             String name = note == null ? key : note.name();
-            if (note != null) {
+            if (note != null && name.indexOf(CollectionNotes.SEPARATOR) >= 0 && !indexByName.containsKey(name)) {
+                collectionNote = name;
+                continue;
+            } else if (note != null) {
                 initialName = name;
                 Integer noted = indexByName.get(name);
                 if (key.equals(InitialNotes.COMPLETE)) {
@@ -142,7 +146,8 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             try (JsonParser embedded = note == null ? null : openContent(note, in)) {
                 JsonParser value = embedded == null ? in : embedded;
                 Integer index = indexByName.get(name);
-                if (index == null && (mode == Mode.EXACT || !name.equals(initialName))) {
+                if (index == null
+                        && (mode == Mode.EXACT || !name.equals(initialName) || (note != null && note.isDate()))) {
                     skipUnknown(name, value, context);
                 } else if (index == null) {
                     value.skipChildren();
@@ -150,6 +155,13 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
                     isStored[index] = true;
                     arguments[index] =
                             value.hasToken(JsonToken.VALUE_NULL) ? null : readComponent(index, value, context);
+                    int separator = collectionNote.lastIndexOf(CollectionNotes.SEPARATOR);
+                    if (separator == name.length() && collectionNote.startsWith(name)) {
+                        arguments[index] = CollectionNotes.restore(
+                                arguments[index],
+                                components.get(index).resolveType(type),
+                                collectionNote.substring(separator + 1));
+                    }
                 }
             }
         }

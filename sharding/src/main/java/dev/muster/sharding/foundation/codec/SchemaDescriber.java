@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -62,17 +64,19 @@ public final class SchemaDescriber {
             Set.of(List.class, Set.class, SortedSet.class, Collection.class);
     private static final Set<Class<?>> MAP_TYPES = Set.of(Map.class, SortedMap.class);
     /** These are described as their interfaces, so a release can change from one to the other. */
-    private static final Map<Class<?>, Class<?>> INTERFACES = Map.of(
-            ArrayList.class, List.class,
-            LinkedList.class, List.class,
-            HashSet.class, Set.class,
-            LinkedHashSet.class, Set.class,
-            TreeSet.class, SortedSet.class,
-            NavigableSet.class, SortedSet.class,
-            HashMap.class, Map.class,
-            LinkedHashMap.class, Map.class,
-            TreeMap.class, SortedMap.class,
-            NavigableMap.class, SortedMap.class);
+    private static final Map<Class<?>, Class<?>> INTERFACES = Map.ofEntries(
+            Map.entry(ArrayList.class, List.class),
+            Map.entry(LinkedList.class, List.class),
+            Map.entry(HashSet.class, Set.class),
+            Map.entry(LinkedHashSet.class, Set.class),
+            Map.entry(EnumSet.class, Set.class),
+            Map.entry(TreeSet.class, SortedSet.class),
+            Map.entry(NavigableSet.class, SortedSet.class),
+            Map.entry(HashMap.class, Map.class),
+            Map.entry(LinkedHashMap.class, Map.class),
+            Map.entry(EnumMap.class, Map.class),
+            Map.entry(TreeMap.class, SortedMap.class),
+            Map.entry(NavigableMap.class, SortedMap.class));
 
     private static final String SUPPORTED_TYPES_TEXT =
             "records, enums, sealed interfaces of these, arrays, Collection, List, Set, SortedSet, "
@@ -102,7 +106,7 @@ public final class SchemaDescriber {
     private final TreeSet<String> enumLinesByName = new TreeSet<>();
 
     private final TreeSet<String> explicitNames = new TreeSet<>();
-    private final Set<Class<?>> beans = new LinkedHashSet<>();
+    private final Set<Class<?>> classesWithDefaults = new LinkedHashSet<>();
     private final List<DeclaredChange> declaredChanges = new ArrayList<>();
 
     private final Function<Class<?>, List<Component>> componentsOf;
@@ -294,8 +298,8 @@ public final class SchemaDescriber {
         return explicitNames;
     }
 
-    public Set<Class<?>> beans() {
-        return beans;
+    public Set<Class<?>> classesWithDefaults() {
+        return classesWithDefaults;
     }
 
     public List<DeclaredChange> declaredChanges() {
@@ -312,8 +316,8 @@ public final class SchemaDescriber {
                 added.add(component.name());
             }
         }
-        if (BeanClass.isBean(record)) {
-            beans.add(record);
+        if (!record.isRecord() && Component.isRecordLike(record)) {
+            classesWithDefaults.add(record);
         }
         Set<String> dropped = WireNames.droppedComponentsOf(record);
         if (!Collections.disjoint(dropped, components)) {

@@ -82,7 +82,11 @@ public final class SizeEstimator {
         long sum = 0;
         List<Component> components = VARIABLE_SIZE_COMPONENTS.get(record.getClass());
         for (int index = 0; index < components.size(); index++) {
-            sum += estimateBytes(components.get(index).readValue(record), depth);
+            Object value = components.get(index).readValue(record);
+            // A remote receiver would get an empty optional for a null, so a local one must get a copy too.
+            boolean isReplaced = value == null
+                    && OptionalModule.isOptional(components.get(index).type());
+            sum += isReplaced ? MAX_SMALL_BYTES + 1 : estimateBytes(value, depth);
         }
         return sum;
     }
@@ -96,7 +100,7 @@ public final class SizeEstimator {
                     || part == Object.class
                     || part == URI.class
                     || part == Locale.class
-                    || part == Optional.class
+                    || OptionalModule.isOptional(part)
                     || Number.class.isAssignableFrom(part)
                     || Component.isRecordLike(part)
                     || KotlinValueClass.isValueClass(part)

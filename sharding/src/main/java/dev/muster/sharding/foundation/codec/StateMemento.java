@@ -5,6 +5,7 @@ import dev.muster.sharding.foundation.codec.ObjectLayout.Kind;
 import dev.muster.sharding.foundation.codec.ObjectLayout.Link;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -215,13 +216,22 @@ public final class StateMemento {
         parts.add(part);
     }
 
+    /** Whether equal scalars are one object depends on whether they were decoded. Equal URIs can differ in case. */
+    private static boolean isSame(@Nullable Object current, @Nullable Object former) {
+        return current == former
+                || (current != null
+                        && SchemaDescriber.isScalar(current.getClass())
+                        && !(current instanceof URI)
+                        && current.equals(former));
+    }
+
     private static boolean differs(Collection<?> current, Object[] copy) {
         if (current.size() != copy.length) {
             return true;
         }
         int index = 0;
         for (Object element : current) {
-            if (element != copy[index++]) {
+            if (!isSame(element, copy[index++])) {
                 return true;
             }
         }
@@ -242,11 +252,8 @@ public final class StateMemento {
         @Override
         public boolean hasChanged() {
             for (int index = 0; index < values.length; index++) {
-                Field field = fields.get(index);
-                Object current = FieldComparison.read(field, owner);
-                if (field.getType().isPrimitive()
-                        ? !Objects.equals(current, values[index])
-                        : current != values[index]) {
+                Object current = FieldComparison.read(fields.get(index), owner);
+                if (!isSame(current, values[index])) {
                     return true;
                 }
             }

@@ -236,7 +236,7 @@ public final class TypeCodec {
             hasSortedParts = cached;
         }
         if (cached && value != null) {
-            StateStructure.ofMessage(value)
+            new StateStructure(value, StateStructure.Use.MESSAGE)
                     .findLoss(() -> Objects.requireNonNull(decode(encoded)))
                     .ifPresent(loss -> {
                         throw new UnserializableMessage(description + " would not be read back whole: " + loss);

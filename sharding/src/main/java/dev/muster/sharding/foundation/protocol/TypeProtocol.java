@@ -2,9 +2,9 @@ package dev.muster.sharding.foundation.protocol;
 
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Entity;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.BeanClass;
 import dev.muster.sharding.foundation.codec.CanonicalEncoding;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.Component;
@@ -12,14 +12,17 @@ import dev.muster.sharding.foundation.codec.DeclaredConversions;
 import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EarlierForms;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.InitialValues;
 import dev.muster.sharding.foundation.codec.KotlinClass;
 import dev.muster.sharding.foundation.codec.Mappers;
+import dev.muster.sharding.foundation.codec.NullOptionals;
 import dev.muster.sharding.foundation.codec.PlainCanonicalEncoder;
 import dev.muster.sharding.foundation.codec.PresenceMarks;
 import dev.muster.sharding.foundation.codec.ProtobufPlaces;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.codec.SchemaDescriber;
 import dev.muster.sharding.foundation.codec.StateStructure;
+import dev.muster.sharding.foundation.codec.StateStructure.Use;
 import dev.muster.sharding.foundation.codec.TypeCodec;
 import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.codec.WireNames;
@@ -30,14 +33,17 @@ import dev.muster.sharding.foundation.schema.Namesakes;
 import dev.muster.sharding.foundation.schema.UnreadComponent;
 import dev.muster.sharding.spi.StoresState;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +59,12 @@ public final class TypeProtocol {
     private final Set<Class<?>> immutableRequests = new HashSet<>();
     private final Set<Class<?>> requestsWithImmutableReply = new HashSet<>();
     private final Set<Class<?>> mutableEvents = new HashSet<>();
+    private final Map<Class<?>, JavaType> eventsWithOptionals = new HashMap<>();
     private boolean hasMutableState;
+
+    /** The type of the state, if it can contain an {@code Optional}. */
+    private @Nullable JavaType stateWithOptionals;
+
     private final VersionedCodec events;
     private final VersionedCodec states;
     private final TreeSet<String> protocolLines = new TreeSet<>();
@@ -64,7 +75,7 @@ public final class TypeProtocol {
     private final Map<Class<?>, Downcast> downcasts;
     private final EntitySchema schema;
     private final Set<String> explicitNames;
-    private final List<Class<?>> beans;
+    private final List<Class<?>> classesWithDefaults;
     private final List<String> protobufLines;
     private final boolean hasExplicitName;
     private final boolean isDurable;
@@ -132,7 +143,7 @@ public final class TypeProtocol {
                         schema, states, resolveStateType(EventSourcedEntity.class, entityClass), upcasts.applyVersion())
                 : null;
         this.explicitNames = Set.copyOf(describer.explicitNames());
-        this.beans = List.copyOf(describer.beans());
+        this.classesWithDefaults = List.copyOf(describer.classesWithDefaults());
         this.hasExplicitName = WireNames.hasExplicitName(entityClass);
         protocolLines.addAll(describer.hashedLines());
         this.protobufLines = describeProtobuf();
@@ -228,11 +239,11 @@ public final class TypeProtocol {
                 .toList();
     }
 
-    /** Returns whether a bean gives a component an initial value that depends on the clock or on chance. */
+    /** Returns whether a bean or a Kotlin class gives a component an initial value that depends on the clock or on chance. */
     public boolean hasChangingInitialValue(UnreadComponent component) {
-        return beans.stream()
-                .filter(bean -> WireNames.nameOf(bean).equals(component.recordName()))
-                .anyMatch(bean -> BeanClass.of(bean).hasChangingInitialValue(component.name()));
+        return classesWithDefaults.stream()
+                .filter(type -> WireNames.nameOf(type).equals(component.recordName()))
+                .anyMatch(type -> InitialValues.isChanging(type, component.name()));
     }
 
     /** Returns whether the name of the entity type is set explicitly with {@code @Wire}. */
@@ -479,6 +490,11 @@ public final class TypeProtocol {
         return requestsWithImmutableReply.contains(request);
     }
 
+    /** Returns whether a remote caller would get an empty {@code Optional} for a reply of null. */
+    public boolean hasOptionalReply(Class<?> request) {
+        return WireCodec.isOptional(requests.getByClass(request).reply().type());
+    }
+
     /** Returns whether the type of the state allows changes in place, as a collection does. */
     public boolean hasMutableState() {
         return hasMutableState;
@@ -486,16 +502,23 @@ public final class TypeProtocol {
 
     /**
      * Replaces the events that could share a collection with the state by copies. Changing the state in place would
-     * otherwise change such an event while it is applied, and a replay would give another result.
+     * otherwise change such an event while it is applied, and a replay would give another result. So would an event
+     * with null for an {@code Optional}.
      */
     public List<Object> detachFromState(List<Object> newEvents) {
-        return !hasMutableState || mutableEvents.isEmpty()
+        return (!hasMutableState || mutableEvents.isEmpty()) && eventsWithOptionals.isEmpty()
                 ? newEvents
                 : newEvents.stream()
-                        .map(event -> mutableEvents.contains(event.getClass())
+                        .map(event -> needsCopy(event)
                                 ? decodeEvent(encodeEvent(event)).valueEvenIfPartial()
                                 : event)
                         .toList();
+    }
+
+    private boolean needsCopy(Object event) {
+        JavaType withOptionals = eventsWithOptionals.get(event.getClass());
+        return (hasMutableState && mutableEvents.contains(event.getClass()))
+                || (withOptionals != null && NullOptionals.find(event, withOptionals) != null);
     }
 
     public EncodedValue encodeEvent(Object event) {
@@ -553,23 +576,58 @@ public final class TypeProtocol {
         return stored;
     }
 
-    /** Encodes the state of an entity that is not a process. See {@link StateStructure} for the second parameter. */
-    public EncodedValue encodeState(Object value, boolean isChangedInPlace) {
-        EncodedValue encoded = states.encodeCurrent(name, value);
-        if (hasMutableState) {
-            StateStructure.of(value, isChangedInPlace)
-                    .findLoss(() -> decodeState(encoded).valueEvenIfPartial())
-                    .ifPresent(loss -> {
-                        throw new UnserializableMessage(
-                                "the state of " + name + " would not be read back whole: " + loss);
-                    });
+    /**
+     * Returns the state with which an entity must continue once it has stored this one. That is the same object, unless a
+     * restart would read something else. See {@link StateStructure}.
+     *
+     * @throws UnserializableMessage if a decoded copy would differ, and cannot take the place of the state
+     */
+    public Object toRestartedState(Object state, Use use) {
+        if (process != null) {
+            return state;
         }
-        return encoded;
+        StateStructure structure = hasMutableState ? new StateStructure(state, use) : null;
+        String nullOptional = findNullOptional(state);
+        if (nullOptional == null && (structure == null || !structure.isSuspicious())) {
+            return state;
+        }
+        Object copy = decodeState(encodeState(state)).valueEvenIfPartial();
+        Optional<String> difference = nullOptional != null && findNullOptional(copy) == null
+                ? Optional.of(
+                        nullOptional + " has null for an Optional, which would become empty. Use Optional.empty()")
+                : Optional.ofNullable(structure).flatMap(found -> found.findAnyLoss(copy));
+        if (difference.isEmpty()) {
+            return state;
+        }
+        // A copy would lack what onActivate has put into transient fields.
+        boolean isCopyUsable =
+                use != Use.SNAPSHOT && !(structure != null && structure.hasTransients() && hasOnActivate());
+        Optional<String> loss =
+                isCopyUsable ? Optional.ofNullable(structure).flatMap(found -> found.findLoss(() -> copy)) : difference;
+        if (loss.isPresent()) {
+            throw new UnserializableMessage("the state of " + name + " would not be read back whole: " + loss.get());
+        }
+        return copy;
+    }
+
+    private boolean hasOnActivate() {
+        return Stream.<Class<?>>iterate(entityClass(), type -> type != Entity.class, Class::getSuperclass)
+                .flatMap(type -> Stream.of(type.getDeclaredMethods()))
+                .anyMatch(method -> method.getName().equals("onActivate"));
+    }
+
+    private @Nullable String findNullOptional(Object state) {
+        return stateWithOptionals == null ? null : NullOptionals.find(state, stateWithOptionals);
+    }
+
+    /** Encodes the state of an event-sourced entity, or throws if it would not be read back exactly. */
+    public EncodedValue encodeSnapshot(Object state) {
+        return encodeState(toRestartedState(state, Use.SNAPSHOT));
     }
 
     public EncodedValue encodeState(Object value) {
         if (process == null) {
-            return encodeState(value, false);
+            return states.encodeCurrent(name, value);
         }
         process.requireReadable(value);
         return states.encodeCurrent(name, value, TypeCodec::encodeReadable);
@@ -681,6 +739,7 @@ public final class TypeProtocol {
         states.addCurrent(name, type);
         hasMutableState = !SchemaDescriber.isDeeplyImmutable(type);
         numberedLines.add(withVersion(name + " state", type) + " " + describer.describe(type, "the state of " + name));
+        stateWithOptionals = NullOptionals.canOccurIn(type) ? type : null;
     }
 
     private static JavaType resolveStateType(Class<?> baseClass, Class<?> entityClass) {
@@ -714,6 +773,9 @@ public final class TypeProtocol {
                     + describer.describeComponents(EventEnvelope.storedTypeOf(type), WireNames.displayName(event)));
             if (!SchemaDescriber.isDeeplyImmutable(type)) {
                 mutableEvents.add(event);
+            }
+            if (NullOptionals.canOccurIn(type)) {
+                eventsWithOptionals.put(event, type);
             }
         }
         addState(resolveStateType(EventSourcedEntity.class, entityClass), describer);

@@ -405,7 +405,10 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         if (isDone()) {
             return;
         }
-        if (target.protocol().hasImmutableReply(repliedClass) && SizeEstimator.isCertainlySmall(value)) {
+        if (target.protocol().hasImmutableReply(repliedClass)
+                && (value == null
+                        ? !target.protocol().hasOptionalReply(repliedClass)
+                        : SizeEstimator.isCertainlySmall(value))) {
             succeed(value);
         } else {
             ProtocolRegistry protocols = asks.protocols();

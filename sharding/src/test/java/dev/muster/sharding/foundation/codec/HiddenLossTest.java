@@ -3,11 +3,15 @@ package dev.muster.sharding.foundation.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.google.protobuf.DescriptorProtos;
 import com.google.protobuf.DescriptorProtos.FeatureSet;
 import com.google.protobuf.JavaFeaturesProto;
 import com.google.protobuf.UInt32Value;
 import dev.muster.sharding.WireBean;
+import dev.muster.sharding.foundation.codec.StateStructure.Use;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -133,6 +137,24 @@ class HiddenLossTest {
 
     private static Optional<String> findLoss(Object state, boolean isChangedInPlace) {
         TypeCodec codec = TypeCodec.of(state.getClass());
-        return StateStructure.of(state, isChangedInPlace).findLoss(() -> codec.decode(codec.encode(state)));
+        return new StateStructure(state, isChangedInPlace ? Use.CHANGED_STATE : Use.COPIED_STATE)
+                .findLoss(() -> codec.decode(codec.encode(state)));
+    }
+
+    @WireBean
+    public static class Stamped {
+        public long cents;
+
+        @JsonIgnore
+        public LocalDate created = LocalDate.now(ZoneOffset.UTC);
+    }
+
+    @Test
+    void a_hidden_date_is_not_ignored_by_a_release_that_lacks_it() {
+        Cbor stored = TypeCodec.of(Stamped.class).encodeForStorage(new Stamped());
+
+        assertThatThrownBy(() -> TypeCodec.of(Term.class).decodeWhole(stored, TypeCodec.Origin.CELL_OR_TOPIC))
+                .isInstanceOf(ReleaseMismatchException.class)
+                .hasMessageContaining("created");
     }
 }

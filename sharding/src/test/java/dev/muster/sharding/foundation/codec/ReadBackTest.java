@@ -418,7 +418,7 @@ class ReadBackTest {
         for (Picky picky : List.of(
                 new Picky("EUR", 1L, 1L, null),
                 new Picky(null, amount, amount, null),
-                new Picky(null, 1L, 1L, new TreeMap<>()))) {
+                new Picky(null, 1L, 1L, new TreeMap<>(Comparator.reverseOrder())))) {
             assertThatThrownBy(() -> TypeCodec.of(Picky.class).encodeForStorage(picky))
                     .hasMessageContaining("cannot be decoded once it is stored");
         }
