@@ -92,6 +92,11 @@ public final class ApiDispatcher implements AutoCloseable {
         return handler.dispatcher();
     }
 
+    /** See {@link RequestJson#requireNoSerializersIn}. */
+    public void requireNoSerializersIn(Object mapper) {
+        definition.operations().forEach(operation -> operation.json().requireNoSerializersIn(mapper));
+    }
+
     public HttpMemory memory() {
         return memory;
     }

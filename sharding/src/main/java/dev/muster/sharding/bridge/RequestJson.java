@@ -132,6 +132,11 @@ public final class RequestJson {
         return body.shape(JsonDirection.REQUEST);
     }
 
+    /** Throws {@link IllegalArgumentException} if a mapper of Jackson 2 or 3 may mask a part of the reply. */
+    public void requireNoSerializersIn(Object mapper) {
+        reply.requireNoSerializersIn(mapper);
+    }
+
     public ValueShape replyShape() {
         return reply.shape(JsonDirection.REPLY);
     }

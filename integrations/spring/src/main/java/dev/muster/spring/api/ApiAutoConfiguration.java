@@ -1,10 +1,14 @@
 package dev.muster.spring.api;
 
 import dev.muster.runtime.Node;
+import dev.muster.runtime.StartFailure;
+import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.spring.RequestContextResolver;
 import dev.muster.spring.sse.ReactiveEventsWriter;
 import dev.muster.spring.sse.ServletEventsHandler;
+import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -13,6 +17,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 
 /** Serves the node's HTTP API, if it has one, in the application's web stack, and gives web requests their contexts and keys. */
 @AutoConfiguration(afterName = "dev.muster.spring.sse.ServerSentEventsAutoConfiguration")
@@ -23,6 +28,24 @@ final class ApiAutoConfiguration {
     @Bean
     ApiMount musterApiMount(Environment environment, ObjectProvider<Node> node) {
         return new ApiMount(environment.getProperty(ApiMount.PREFIX_PROPERTY, ""), node);
+    }
+
+    /** Stops the start before a caller gets a value that the application's own controllers would mask. */
+    @Bean
+    SmartInitializingSingleton musterSerializerCheck(ObjectProvider<Node> node, ApplicationContext context) {
+        return () -> node.ifUnique(started -> started.apiHandler().ifPresent(api -> {
+            for (String name :
+                    List.of("tools.jackson.databind.ObjectMapper", "com.fasterxml.jackson.databind.ObjectMapper")) {
+                try {
+                    if (ClassUtils.isPresent(name, context.getClassLoader())) {
+                        context.getBeanProvider(ClassUtils.resolveClassName(name, context.getClassLoader()))
+                                .ifUnique(ApiDispatcher.of(api)::requireNoSerializersIn);
+                    }
+                } catch (IllegalArgumentException masked) {
+                    throw new StartFailure(String.valueOf(masked.getMessage()));
+                }
+            }
+        }));
     }
 
     @Bean

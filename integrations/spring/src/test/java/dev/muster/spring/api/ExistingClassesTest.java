@@ -1,9 +1,12 @@
 package dev.muster.spring.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.WireBean;
@@ -64,5 +67,36 @@ class ExistingClassesTest {
                             .header("Muster-Timeout-Ms", "60000")))
                     .isEqualTo("200 " + note);
         }
+    }
+
+    abstract static class Anonymous {
+        @JsonIgnore
+        @JsonProperty(access = JsonProperty.Access.WRITE_ONLY)
+        public String author;
+    }
+
+    @EnableAutoConfiguration
+    @Import(Board.class)
+    static class MaskingApplication {
+        @Bean
+        NodeCustomizer api() {
+            return node -> node.api(api -> api.expose(Board.class, Board.Pin.class));
+        }
+
+        @Bean
+        ObjectMapper mapper() {
+            return new ObjectMapper().addMixIn(Note.class, Anonymous.class);
+        }
+    }
+
+    @Test
+    void an_application_does_not_start_if_its_mapper_hides_an_exposed_property(@TempDir Path data) {
+        assertThatThrownBy(() -> RunningApi.start(
+                                MaskingApplication.class,
+                                Stack.SERVLET,
+                                data,
+                                RunningApi.newClient().build())
+                        .close())
+                .hasStackTraceContaining("omits or changes its property author_name");
     }
 }

@@ -58,6 +58,17 @@ final class ExposedProperties {
         }
     };
 
+    /** Holds a value for each class that has passed the check. */
+    private static final ClassValue<Boolean> HAS_NO_FOREIGN_SERIALIZERS = new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+            if (Mappers.declarationsFor(type).find(type) instanceof Conversion.Bean bean && bean.mapper() != null) {
+                ForeignSerializers.requireNone(WireCodec.typeFactory().constructType(type), bean.mapper());
+            }
+            return true;
+        }
+    };
+
     private final JsonDirection direction;
     private final MapperConfig<?> config;
     private final AnnotationIntrospector annotations;
@@ -101,10 +112,18 @@ final class ExposedProperties {
         }
     }
 
-    /** Fails like {@link UnusedAnnotations#requireNone}. */
+    /** Fails like {@link UnusedAnnotations#requireNone} and {@link ForeignSerializers#requireNone}. */
     static ExposedProperties of(Class<?> type, JsonDirection direction) {
         UnusedAnnotations.requireNone(type, direction);
+        if (direction == JsonDirection.REPLY) {
+            HAS_NO_FOREIGN_SERIALIZERS.get(type);
+        }
         return Objects.requireNonNull(CACHE.get(type).get(direction));
+    }
+
+    static boolean isSent(Class<?> type, String wireName) {
+        return Objects.requireNonNull(CACHE.get(type).get(JsonDirection.REPLY)).enter(wireName, NameFilter.NONE)
+                != null;
     }
 
     /**

@@ -5,6 +5,7 @@ import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.ExposedShapes;
+import dev.muster.sharding.foundation.codec.ForeignSerializers;
 import dev.muster.sharding.foundation.codec.JsonDirection;
 import dev.muster.sharding.foundation.codec.JsonEncoder;
 import dev.muster.sharding.foundation.codec.KotlinInitBlocks;
@@ -90,6 +91,11 @@ public final class JsonCodec {
     /** Throws {@link IllegalArgumentException} if the type has an annotation of Jackson that Muster does not apply. */
     public ValueShape shape(JsonDirection direction) {
         return shapes.computeIfAbsent(direction, first -> ExposedShapes.of(stored, direction));
+    }
+
+    /** See {@link ForeignSerializers#requireNone}. */
+    public void requireNoSerializersIn(Object mapper) {
+        ForeignSerializers.requireNone(codec.type(), mapper);
     }
 
     /** Encodes a value as one line of UTF-8. Throws {@link UnserializableMessage} if it cannot be encoded. */
