@@ -6,6 +6,7 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.PendingAsk;
+import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The asks without an idempotency key that the handler of one input has sent before its write, because it has awaited them
  * or has used a reference from outside its entity. When that handler runs again, an equal ask is not sent, and gets the
- * outcome of the earlier one. The entity stores them while the input waits, so that this also holds on its next owner. Not
+ * outcome of the earlier one. That also holds on the next owner, which gets their {@linkplain #encode encoded} form. Not
  * thread safe.
  */
 public final class SentAsks {
@@ -27,7 +28,7 @@ public final class SentAsks {
     /** The asks of an earlier owner that no run on this one has repeated. */
     private final List<StoredAsk> restored = new ArrayList<>(0);
 
-    private String storedText = "";
+    private boolean isLeftBehind;
 
     /**
      * What an ask is recognized by.
@@ -44,14 +45,18 @@ public final class SentAsks {
 
     /** An ask with its reply or failure, which may still be pending. */
     private record Sent(Ask ask, CompletableFuture<?> outcome) {
-        boolean hadNoEffect() {
+        boolean mayHaveEffect() {
+            return !hadNoEffect() && !wasRead();
+        }
+
+        private boolean hadNoEffect() {
             return outcome.isCompletedExceptionally()
                     && outcome.handle((reply, failure) -> failure instanceof EntityException typed
                                     && typed.outcome() == RequestOutcome.NOT_APPLIED)
                             .getNow(false);
         }
 
-        boolean wasRead() {
+        private boolean wasRead() {
             return outcome instanceof PendingAsk<?> pending && pending.isRead();
         }
     }
@@ -60,37 +65,36 @@ public final class SentAsks {
     public static SentAsks decode(String text) {
         SentAsks asks = new SentAsks();
         asks.restored.addAll(StoredAsk.decode(text));
-        asks.storedText = text;
         return asks;
     }
 
-    /** Returns the form in which the entity stores these asks, or null if one is pending or cannot leave this node. */
+    /**
+     * Returns the form in which these asks reach the next owner, or null if one is pending, they are too large, or they
+     * were {@linkplain #leaveBehind left behind}.
+     */
     public @Nullable String encode() {
         dropRepeatable();
-        if (!all.stream().allMatch(sent -> sent.outcome().isDone())) {
+        if (isLeftBehind || !all.stream().allMatch(sent -> sent.outcome().isDone())) {
             return null;
         }
         try {
-            return StoredAsk.encode(Stream.concat(
+            String text = StoredAsk.encode(Stream.concat(
                             all.stream().map(sent -> StoredAsk.of(sent.ask(), sent.outcome())), restored.stream())
                     .toList());
+            return text.length() <= RequestDelivery.MAX_SENT_ASKS_LENGTH ? text : null;
         } catch (UnserializableMessage unserializable) {
             return null;
         }
     }
 
-    /** Returns the form that the entity has stored last, which is empty if there is none. */
-    public String storedText() {
-        return storedText;
-    }
-
-    public void onStored(String text) {
-        storedText = text;
+    /** Records that later requests have gone to the next owner, so that this input must not follow them. */
+    public void leaveBehind() {
+        isLeftBehind = true;
     }
 
     /** Returns whether any of the asks may have taken effect. */
     public boolean mayHaveEffect() {
-        return !restored.isEmpty() || all.stream().anyMatch(sent -> !sent.hadNoEffect() && !sent.wasRead());
+        return !restored.isEmpty() || all.stream().anyMatch(Sent::mayHaveEffect);
     }
 
     void beginNextRun() {
@@ -99,10 +103,9 @@ public final class SentAsks {
         unmatched.addAll(all);
     }
 
-    /** A read is sent again for a current value, unless a later ask may have acted on the earlier one. */
+    /** A read or a refused ask is sent again for a current answer, unless a later ask may have acted on the earlier one. */
     private void dropRepeatable() {
-        all.removeIf(Sent::hadNoEffect);
-        while (!all.isEmpty() && all.get(all.size() - 1).wasRead()) {
+        while (restored.isEmpty() && !all.isEmpty() && !all.get(all.size() - 1).mayHaveEffect()) {
             all.remove(all.size() - 1);
         }
     }

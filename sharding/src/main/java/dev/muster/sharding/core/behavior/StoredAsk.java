@@ -3,68 +3,95 @@ package dev.muster.sharding.core.behavior;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.delivery.WaitingRequests;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.sharding.foundation.request.RequestFailure;
+import dev.muster.sharding.foundation.request.RequestFingerprint;
+import dev.muster.sharding.foundation.request.WireFields;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
- * One of the {@link SentAsks} in the form in which its sender stores it for its next owner.
+ * One of the {@link SentAsks} in the form in which it reaches its sender's next owner.
  *
  * @param target a hash of the receiver and the request's name
- * @param contents a hash of the request
- * @param reply null if the ask has failed with an unknown outcome
+ * @param contents a hash of the request's value
+ * @param outcome the encoded reply or failure
  */
-record StoredAsk(long target, long contents, @Nullable Cbor reply) {
+record StoredAsk(long target, long contents, boolean hasFailed, Cbor outcome) {
     private static final int VERSION = 1;
     private static final int MIN_BYTES = 2 * Long.BYTES;
+    private static final int MAX_MESSAGE_LENGTH = 1000;
 
-    /** Returns the stored form of an ask without its reply. */
+    /** Returns the stored form of an ask without its outcome. */
     static StoredAsk of(SentAsks.Ask ask) {
-        EncodedValue request = ask.payload() instanceof EncodedValue encoded
-                ? encoded
-                : ask.receiver().encodeSentRequest(ask.payload());
+        TypeProtocol receiver = ask.receiver();
+        EncodedValue request = receiver.encodeRequestCanonically(
+                ask.payload() instanceof EncodedValue encoded ? receiver.decodeRequest(encoded) : ask.payload());
         return new StoredAsk(
-                WaitingRequests.idOf(ask.receiver().name() + " " + request.name() + " " + ask.receiverId()),
-                WaitingRequests.idOf(request.name(), request.cbor().bytes()),
-                null);
+                WaitingRequests.idOf(receiver.name() + " " + request.name() + " " + ask.receiverId()),
+                RequestFingerprint.Hash.of(request).content(),
+                false,
+                Cbor.EMPTY);
     }
 
     /** Returns the stored form of an ask that has ended. */
-    static StoredAsk of(SentAsks.Ask ask, CompletableFuture<?> outcome) {
+    static StoredAsk of(SentAsks.Ask ask, CompletableFuture<?> ended) {
         StoredAsk request = of(ask);
-        return outcome.isCompletedExceptionally()
-                ? request
-                : new StoredAsk(
-                        request.target,
-                        request.contents,
-                        ask.receiver().encodeReply(ask.requestType(), outcome.join()));
+        Throwable failure = ended.handle((reply, thrown) -> thrown).join();
+        Cbor outcome =
+                failure == null ? ask.receiver().encodeReply(ask.requestType(), ended.join()) : encodeFailure(failure);
+        return new StoredAsk(request.target, request.contents, failure != null, outcome);
+    }
+
+    /** A timeout keeps its outcome, but not its class, because that describes the node which has waited. */
+    private static Cbor encodeFailure(Throwable failure) {
+        EntityException typed = failure instanceof EntityException known ? known : null;
+        FailureReason reason =
+                typed == null || typed.reason() == FailureReason.TIMEOUT ? FailureReason.UNAVAILABLE : typed.reason();
+        return new Cbor(new FrameWriter(VERSION)
+                .writeString(reason.name())
+                .writeString((typed == null ? RequestOutcome.UNKNOWN : typed.outcome()).name())
+                .writeString(Unicode.truncate(String.valueOf(failure.getMessage()), MAX_MESSAGE_LENGTH))
+                .writeString(
+                        failure instanceof RequestRejected rejected
+                                ? rejected.code().orElse("")
+                                : "")
+                .toBytes());
+    }
+
+    private EntityException decodeFailure() {
+        FrameReader in = new FrameReader(outcome.bytes(), VERSION);
+        FailureReason reason = FailureReason.valueOf(WireFields.readName(in));
+        RequestOutcome effect = RequestOutcome.valueOf(WireFields.readName(in));
+        String message = WireFields.readText(in);
+        String code = WireFields.readName(in);
+        return new RequestFailure(reason, effect, message, null, code.isEmpty() ? null : code).toException();
     }
 
     /** Returns the outcome for an equal ask. */
     CompletableFuture<?> toOutcome(SentAsks.Ask ask) {
-        String label = ask.receiver().name() + " [" + ask.receiverId() + "]";
-        if (reply == null) {
-            return ContextualFuture.failed(EntityException.of(
-                    FailureReason.UNAVAILABLE,
-                    RequestOutcome.UNKNOWN,
-                    "An earlier run of this handler has sent this request to " + label + ", with an unknown outcome"));
+        if (hasFailed) {
+            return ContextualFuture.failed(decodeFailure());
         }
         try {
             return ContextualFuture.completed(
-                    ask.receiver().decodeReply(ask.requestType(), reply).valueUnlessChanged());
+                    ask.receiver().decodeReply(ask.requestType(), outcome).valueUnlessChanged());
         } catch (UnserializableMessage undecodable) {
             return ContextualFuture.failed(EntityException.of(
                     FailureReason.UNSERIALIZABLE,
                     RequestOutcome.APPLIED,
-                    label + " has executed this request, but this node cannot decode the reply: "
+                    ask.receiver().name() + " [" + ask.receiverId()
+                            + "] has executed this request, but this node cannot decode the reply: "
                             + undecodable.getMessage()));
         }
     }
@@ -72,10 +99,8 @@ record StoredAsk(long target, long contents, @Nullable Cbor reply) {
     static String encode(List<StoredAsk> asks) {
         FrameWriter out = new FrameWriter(VERSION).writeVarint(asks.size());
         for (StoredAsk ask : asks) {
-            out.writeFixed64(ask.target).writeFixed64(ask.contents).writeVarint(ask.reply == null ? 0 : 1);
-            if (ask.reply != null) {
-                out.writeBytes(ask.reply.bytes());
-            }
+            out.writeFixed64(ask.target).writeFixed64(ask.contents).writeVarint(ask.hasFailed ? 1 : 0);
+            out.writeBytes(ask.outcome.bytes());
         }
         return Base64.getEncoder().encodeToString(out.toBytes());
     }
@@ -88,6 +113,7 @@ record StoredAsk(long target, long contents, @Nullable Cbor reply) {
                         in -> new StoredAsk(
                                 in.readFixed64(),
                                 in.readFixed64(),
-                                in.readVarintAtMost(1) == 0 ? null : new Cbor(in.readBytes(in.remaining()))));
+                                in.readVarintAtMost(1) == 1,
+                                new Cbor(in.readBytes(in.remaining()))));
     }
 }

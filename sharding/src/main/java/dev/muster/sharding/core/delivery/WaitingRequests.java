@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stored order of the requests that have reached an entity, and wait outside its queue: erasures that are tried
- * again later, requests whose handlers have sent asks, and those that are on their way to the entity's next owner. A write <em>overtakes</em> those that are
+ * again later, messages and reminders whose handlers have sent asks, and those that are on their way to the entity's next owner. A write <em>overtakes</em> those that are
  * older than its own request, and stores that fact atomically. An overtaken request must not erase the entity.
  *
  * <p>A request is known by a hash, so that nothing has to travel with it. Equal requests are interchangeable, and take
@@ -130,27 +130,18 @@ public final class WaitingRequests {
         return earlier == null;
     }
 
-    /**
-     * Records the asks that the handler of a waiting request has sent. Returns false if there is no room for them.
-     *
-     * @param earlierAsks what an earlier run for the same request has recorded, which tells it from an equal one
-     */
-    public boolean trySetSentAsks(long id, long expiresAtMillis, String earlierAsks, String asks) {
-        WaitingRequest own = byNumber.values().stream()
-                .filter(entry -> entry.id() == id && entry.sentAsks().equals(earlierAsks))
-                .findFirst()
-                .orElse(null);
-        if (own != null && asks.equals(earlierAsks)) {
-            return true;
-        }
+    /** Records the asks that the handler of a message or a reminder has sent, if there is room for them. */
+    public void setSentAsks(long id, String asks) {
+        WaitingRequest own = find(id);
         int usedLength = byNumber.values().stream()
+                .filter(entry -> entry.id() != id)
                 .mapToInt(entry -> entry.sentAsks().length())
                 .sum();
-        if (usedLength + asks.length() > MAX_SENT_ASKS_LENGTH || (own == null && byNumber.size() >= MAX_REQUESTS)) {
-            return false;
+        boolean isChange =
+                own == null ? byNumber.size() < MAX_REQUESTS : !own.sentAsks().equals(asks);
+        if (isChange && usedLength + asks.length() <= MAX_SENT_ASKS_LENGTH) {
+            change((own == null ? new WaitingRequest(lastNumber + 1, id, NEVER, false) : own).withSentAsks(asks));
         }
-        change((own == null ? new WaitingRequest(lastNumber + 1, id, expiresAtMillis, false) : own).withSentAsks(asks));
-        return true;
     }
 
     /** Makes later writes wait for the erasure that has just been added, instead of overtaking it. */

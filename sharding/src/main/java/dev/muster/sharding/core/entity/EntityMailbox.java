@@ -215,9 +215,8 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         if (ofShard == null || isWriting() || shard.isStopped()) {
             return null;
         }
-        Predicate<RequestDelivery> tryMove = shard.postponedAsks().hasAnyOf(id)
-                ? delivery -> mustStay(delivery) ? tryGiveUpAtDeadline(delivery) : ofShard.test(delivery)
-                : ofShard;
+        Predicate<RequestDelivery> tryMove =
+                shard.postponedAsks().hasAnyOf(id) ? delivery -> tryMoveWithAsks(delivery, ofShard) : ofShard;
         Predicate<RequestDelivery> tryHandBack = failedWrite != null && failedWrite.isInDoubt()
                 ? delivery -> tryDropInDoubt(delivery, "its shard is stopping") || tryMove.test(delivery)
                 : tryMove;
@@ -232,9 +231,10 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return tryHandBack;
     }
 
-    /** The next owner would repeat the asks of an earlier run. That run proves that no older request is waiting. */
-    private boolean mustStay(RequestDelivery delivery) {
-        return delivery.isFromCaller() && shard.postponedAsks().hasUnstored(delivery);
+    /** If the next owner would repeat the asks of an earlier run, the request stays. No older one is waiting then. */
+    private boolean tryMoveWithAsks(RequestDelivery delivery, Predicate<RequestDelivery> tryMove) {
+        RequestDelivery moving = shard.postponedAsks().prepareMove(delivery);
+        return moving == null ? tryGiveUpAtDeadline(delivery) : tryMove.test(moving);
     }
 
     private boolean tryGiveUpAtDeadline(RequestDelivery delivery) {

@@ -85,22 +85,14 @@ final class ErasureOrder {
         return own == null ? "" : own.sentAsks();
     }
 
-    /** Has the entity store the asks of a turn that has to wait. Returns false if it cannot. */
-    static boolean tryStoreSentAsks(Turn turn, long id, String earlierAsks, String asks) {
+    /** Has the entity store the asks of a message or a reminder that has to wait, for its next owner. */
+    static void storeSentAsks(Turn turn, String asks) {
         EntityInstance instance = turn.instance();
-        long expiryMillis = Math.max(
-                turn.waitExpiryMillis(),
-                instance.mailbox().platform().currentTimeMillis()
-                        + turn.maxRerunDelay().toMillis());
-        boolean isAdded = appliesTo(instance)
-                && !instance.isErased()
-                && instance.getOrCreateTracker()
-                        .getOrCreateWaitingRequests()
-                        .trySetSentAsks(id, expiryMillis, earlierAsks, asks);
-        if (isAdded) {
+        OptionalLong id = turn.waitId();
+        if (id.isPresent() && appliesTo(instance)) {
+            instance.getOrCreateTracker().getOrCreateWaitingRequests().setSentAsks(id.getAsLong(), asks);
             instance.mailbox().tell((FeatureInput) ErasureOrder::store);
         }
-        return isAdded;
     }
 
     private static void store(EntityInstance instance) {

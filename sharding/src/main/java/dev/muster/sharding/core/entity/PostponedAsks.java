@@ -2,25 +2,25 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.core.behavior.SentAsks;
 import dev.muster.sharding.foundation.request.RequestDelivery;
+import java.time.Duration;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link SentAsks} of the inputs whose handlers will run again. There is one for each shard, because an entity may
- * be passivated or restarted in between. The entity also stores them for its next owner, except those of a caller's ask,
- * which can fail instead of moving. Thread safe, provided that only an entity's activation passes its inputs.
+ * be passivated or restarted in between. A tell or a pipe's result takes them along to the next owner. Those of a message
+ * or a reminder are stored with the entity, and an ask stays behind. Thread safe, provided that only one thread at a time
+ * passes an input.
  */
-final class PostponedAsks {
+public final class PostponedAsks {
     private final LocalEntities entities;
     private final Map<Key, Entry> entries = new ConcurrentHashMap<>();
 
     private record Key(String entityId, Object rerunId) {}
 
-    /** The id of the input's stored entry is present if that has all of these asks. */
-    private record Entry(SentAsks asks, OptionalLong storedId, Cancellable expiry) {}
+    private record Entry(SentAsks asks, Cancellable expiry) {}
 
     PostponedAsks(LocalEntities entities) {
         this.entities = entities;
@@ -35,10 +35,26 @@ final class PostponedAsks {
         return find(request) != null;
     }
 
-    /** Returns whether the next owner would repeat such an ask. */
-    boolean hasUnstored(RequestDelivery request) {
-        Entry entry = find(request);
-        return entry != null && entry.storedId().isEmpty();
+    /** Returns the request as the next owner must get it, or null if it has to stay, because its asks cannot follow. */
+    @Nullable
+    RequestDelivery prepareMove(RequestDelivery request) {
+        Entry entry = request.isFromCaller() ? find(request) : null;
+        if (entry == null) {
+            return request;
+        }
+        String asks = request.isTell() ? entry.asks().encode() : null;
+        if (asks == null) {
+            entry.asks().leaveBehind();
+            return null;
+        }
+        return request.withSentAsks(asks);
+    }
+
+    /** Adds the asks of an input that continues as a tell, if it has any that can follow. */
+    public RequestDelivery attach(Object rerunId, RequestDelivery tell) {
+        Entry entry = entries.get(new Key(tell.entityId(), rerunId));
+        String asks = entry == null ? null : entry.asks().encode();
+        return asks == null ? tell : tell.withSentAsks(asks);
     }
 
     private @Nullable Entry find(RequestDelivery request) {
@@ -48,28 +64,25 @@ final class PostponedAsks {
     void keep(Turn turn, SentAsks asks) {
         Key key = keyOf(turn);
         if (key != null) {
-            Cancellable expiry = entities.scheduleOnce(turn.maxRerunDelay(), () -> entries.remove(key));
-            Entry replaced = entries.put(key, new Entry(asks, OptionalLong.empty(), expiry));
+            EntityMailbox holder = turn.isFromCaller() && turn.replyTo().isOneWay()
+                    ? turn.instance().mailbox()
+                    : null;
+            Entry replaced = entries.put(key, new Entry(asks, expireLater(key, turn.maxRerunDelay(), holder)));
             if (replaced != null) {
                 replaced.expiry().cancel();
             }
         }
     }
 
-    /** Has the entity store what {@link #keep} has kept. A tell that has stayed behind in a move must not follow late. */
-    void store(Turn turn, SentAsks asks) {
-        if (turn.isFromCaller()
-                && (!turn.replyTo().isOneWay()
-                        || turn.instance().mailbox().shard().isStopping())) {
-            return;
-        }
-        Key key = keyOf(turn);
-        OptionalLong id = turn.waitId();
-        String text = key == null || id.isEmpty() ? null : asks.encode();
-        if (text != null && ErasureOrder.tryStoreSentAsks(turn, id.getAsLong(), asks.storedText(), text)) {
-            asks.onStored(text);
-            entries.computeIfPresent(key, (same, entry) -> new Entry(asks, id, entry.expiry()));
-        }
+    /** A tell can wait for longer than any delay, so its asks stay while its mailbox has requests. */
+    private Cancellable expireLater(Key key, Duration delay, @Nullable EntityMailbox holder) {
+        return entities.scheduleOnce(
+                delay,
+                () -> entries.computeIfPresent(
+                        key,
+                        (same, entry) -> holder != null && holder.waitingRequests() > 0
+                                ? new Entry(entry.asks(), expireLater(key, delay, holder))
+                                : null));
     }
 
     /** Returns the asks of the earlier runs for a turn's input, on this owner or on an earlier one. */
@@ -81,16 +94,8 @@ final class PostponedAsks {
             entry.expiry().cancel();
             return entry.asks();
         }
-        String stored = ErasureOrder.findSentAsks(turn);
-        return stored.isEmpty() || belongsToEqualInput(turn) ? null : SentAsks.decode(stored);
-    }
-
-    private boolean belongsToEqualInput(Turn turn) {
-        String entityId = turn.instance().mailbox().entityId();
-        OptionalLong id = turn.waitId();
-        return entries.entrySet().stream()
-                .anyMatch(entry -> entry.getKey().entityId().equals(entityId)
-                        && entry.getValue().storedId().equals(id));
+        String stored = turn.asksOfEarlierOwner();
+        return stored.isEmpty() ? null : SentAsks.decode(stored);
     }
 
     private static @Nullable Key keyOf(Turn turn) {

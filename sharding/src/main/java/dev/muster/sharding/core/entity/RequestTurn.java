@@ -123,6 +123,11 @@ public final class RequestTurn extends Turn {
         return rerunIdOf(delivery);
     }
 
+    @Override
+    String asksOfEarlierOwner() {
+        return delivery.isFromCaller() ? delivery.sentAsks() : super.asksOfEarlierOwner();
+    }
+
     static Object rerunIdOf(RequestDelivery delivery) {
         KeyedRequestId id = KeyedRequestId.of(delivery);
         return id == null ? identityOf(delivery) : id;

@@ -88,7 +88,7 @@ public final class ShardContext {
         return unstoredReplies;
     }
 
-    PostponedAsks postponedAsks() {
+    public PostponedAsks postponedAsks() {
         return postponedAsks;
     }
 

@@ -245,17 +245,21 @@ public class Turn {
 
     /** Follows {@link #keepSentAsks} if the entity goes on, so that it can store them for its next owner. */
     final void storeSentAsks() {
-        if (sentAsks != null && hasSentAsk()) {
-            instance.mailbox().shard().postponedAsks().store(this, sentAsks);
+        String asks = isStoredWork() && sentAsks != null && hasSentAsk() ? sentAsks.encode() : null;
+        if (asks != null) {
+            ErasureOrder.storeSentAsks(this, asks);
         }
     }
 
-    /** Lets the next attempt of an input whose handler has failed start afresh, in case its asks were the cause. */
+    /** Returns the encoded {@link SentAsks} of a run on an earlier owner, or an empty text. */
+    String asksOfEarlierOwner() {
+        return isStoredWork() ? ErasureOrder.findSentAsks(this) : "";
+    }
+
+    /** Lets the next attempt of an input whose handler has failed start afresh, in case its stored asks were the cause. */
     final void forgetSentAsks() {
-        if (isStoredWork() && sentAsks != null && !sentAsks.storedText().isEmpty()) {
-            SentAsks none = new SentAsks();
-            none.onStored(sentAsks.storedText());
-            instance.mailbox().shard().postponedAsks().keep(this, none);
+        if (isStoredWork() && !asksOfEarlierOwner().isEmpty()) {
+            instance.mailbox().shard().postponedAsks().keep(this, new SentAsks());
         }
     }
 

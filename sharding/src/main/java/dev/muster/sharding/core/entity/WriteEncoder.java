@@ -70,7 +70,7 @@ final class WriteEncoder {
         }
         if (effect instanceof BehaviorOutput.StoreDeliveryState) {
             return typeContext.protocol().isDurable()
-                    ? storage.save(instance.behavior().state(), () -> prepareFullDeliveryState(turn))
+                    ? storage.saveUnchanged(instance.behavior().state(), () -> prepareFullDeliveryState(turn))
                     : storage.persist(List.of(), RequestContext.empty(), () -> prepareDeliveryChanges(turn, List.of()));
         }
         Backlog backlog = instance.mailbox().backlogIfPresent();

@@ -338,8 +338,8 @@ public final class PipesAndTimers implements EntityFeature {
         }
         Turn turn = new Turn(instance, timer) {
             @Override
-            protected @Nullable Object rerunId() {
-                return timer.period() == null ? identityOf(timer) : null;
+            protected Object rerunId() {
+                return identityOf(timer); // The next tick of a repeating timer takes the place of another run.
             }
 
             @Override

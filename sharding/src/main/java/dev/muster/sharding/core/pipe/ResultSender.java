@@ -47,11 +47,12 @@ record ResultSender(NodePipeSink pipe) {
     }
 
     RequestDelivery toTell(Object request) {
-        return target().toPipeResult(
+        RequestDelivery tell = target().toPipeResult(
                         request,
                         pipe.origin().context(),
                         pipe.trace(),
                         pipe.origin().instance().describePipeResult(pipe.site()));
+        return pipe.mailbox().shard().postponedAsks().attach(pipe, tell);
     }
 
     void offer(RequestDelivery tell) {

@@ -165,6 +165,11 @@ public interface EntityStorage {
         throw new AssertionError("an entity without durable state tried to save a " + state.getClass());
     }
 
+    /** Like {@link #save}, for a write that leaves the state as it is. */
+    default EncodedWrite saveUnchanged(Object state, Supplier<DeliveryRecord> deliveryState) {
+        return save(state, deliveryState);
+    }
+
     /** Is called before events are applied for a write that may still be discarded. */
     default void backUpState(Instance instance) {}
 

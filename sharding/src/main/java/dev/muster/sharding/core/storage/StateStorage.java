@@ -43,6 +43,9 @@ final class StateStorage implements EntityStorage {
     /** Null if no state is stored, or if its type is immutable. */
     private @Nullable StateBackup backup;
 
+    /** The stored state, if it has another version than the one that this release writes by default. */
+    private @Nullable EncodedValue formerVersion;
+
     /** The most recent patch log, which may have ended. */
     private @Nullable PatchLog patchLog;
 
@@ -116,7 +119,18 @@ final class StateStorage implements EntityStorage {
 
     @Override
     public EncodedWrite save(Object state, Supplier<DeliveryRecord> deliveryState) {
-        EncodedValue encoded = type.rollout().encodeState(type.protocol(), state);
+        return prepare(state, type.rollout().encodeState(type.protocol(), state), deliveryState);
+    }
+
+    /** Keeps the stored version during a rollout, so that the write need not wait for its end. */
+    @Override
+    public EncodedWrite saveUnchanged(Object state, Supplier<DeliveryRecord> deliveryState) {
+        return formerVersion != null && type.rollout().hasOtherReleases()
+                ? prepare(state, formerVersion, deliveryState)
+                : save(state, deliveryState);
+    }
+
+    private EncodedWrite prepare(Object state, EncodedValue encoded, Supplier<DeliveryRecord> deliveryState) {
         StoredState stored = new StoredState(encoded, deliveryState.get());
         prepared = encoded;
         Supplier<CompletableFuture<?>> write = () -> write(state, stored);
@@ -147,6 +161,7 @@ final class StateStorage implements EntityStorage {
      */
     @Override
     public void erase() {
+        formerVersion = null;
         PatchLog log = activeLog();
         reportWhenComplete(
                 log == null
@@ -168,6 +183,7 @@ final class StateStorage implements EntityStorage {
     }
 
     private void backUp(EncodedValue committed) {
+        formerVersion = type.protocol().schema().isCurrentVersion(committed.name()) ? null : committed;
 
         backup = type.protocol().hasMutableState() ? new StateBackup(type.protocol(), committed) : null;
     }
