@@ -295,6 +295,11 @@
             <groupId>io.netty</groupId>
             <artifactId>*</artifactId>
           </exclusion>
+          <!-- muster-persistence depends on Micrometer's newer version. -->
+          <exclusion>
+            <groupId>org.hdrhistogram</groupId>
+            <artifactId>HdrHistogram</artifactId>
+          </exclusion>
           <!-- Pekko Streams needs a newer version, which a managed version would select only in this build. -->
           <exclusion>
             <groupId>org.reactivestreams</groupId>

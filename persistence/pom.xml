@@ -86,6 +86,11 @@
       <version>3.55.1</version>
       <scope>provided</scope>
     </dependency>
+    <!-- The Cassandra driver needs it for its metrics. This is Micrometer's version, which is newer. -->
+    <dependency>
+      <groupId>org.hdrhistogram</groupId>
+      <artifactId>HdrHistogram</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>

@@ -26,6 +26,10 @@
           <artifactId>java-driver-core</artifactId>
         </exclusion>
         <exclusion>
+          <groupId>org.hdrhistogram</groupId>
+          <artifactId>HdrHistogram</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>org.postgresql</groupId>
           <artifactId>postgresql</artifactId>
         </exclusion>

@@ -34,6 +34,10 @@
           <artifactId>java-driver-core</artifactId>
         </exclusion>
         <exclusion>
+          <groupId>org.hdrhistogram</groupId>
+          <artifactId>HdrHistogram</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>org.xerial</groupId>
           <artifactId>sqlite-jdbc</artifactId>
         </exclusion>

@@ -28,6 +28,10 @@
           <artifactId>java-driver-core</artifactId>
         </exclusion>
         <exclusion>
+          <groupId>org.hdrhistogram</groupId>
+          <artifactId>HdrHistogram</artifactId>
+        </exclusion>
+        <exclusion>
           <groupId>org.postgresql</groupId>
           <artifactId>postgresql</artifactId>
         </exclusion>
