@@ -78,6 +78,7 @@ abstract class RingFaults {
         @Override
         public void prepare(String name, Node.Builder node) {
             new OnCassandra().prepare(name, node);
+            node.settings(Map.of("muster.accepted-risks", List.of("periodic-commit-log")));
             PGSimpleDataSource rows = new PGSimpleDataSource();
             try {
                 rows.setUrl(Files.readString(VIEW_DATABASE));

@@ -3,9 +3,12 @@ package dev.muster.persistence;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.datastax.oss.driver.api.core.AllNodesFailedException;
 import com.datastax.oss.driver.api.core.CqlSession;
+import com.datastax.oss.driver.api.core.auth.AuthenticationException;
 import com.datastax.oss.driver.api.core.cql.ResultSet;
 import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.typesafe.config.Config;
@@ -23,7 +26,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.AfterAll;
@@ -105,6 +111,46 @@ class HardenedCassandraTest {
         JournalClient.recovered(startNode(), "Account|a", 1).write(2, List.of("deposited"));
 
         assertThat(nodes).allMatch(node -> StoreHealth.of(node).faults().isEmpty());
+    }
+
+    @Test
+    void a_role_that_may_not_read_the_settings_of_the_servers_has_no_risk() {
+        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(this::check);
+        Config config = configOf(keyspace, keyspace).withFallback(ConfigFactory.load());
+
+        assertThat(CassandraStore.inspect(config).risks()).isEmpty();
+    }
+
+    @Test
+    void a_node_with_a_wrong_password_does_not_log_in_for_each_request_and_recovers() {
+        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(this::check);
+        // The server allows one change of a password in 5 s.
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> execute("ALTER ROLE $k WITH PASSWORD = 'rotated'").wasApplied());
+        await().atMost(PATIENCE).until(() -> catchThrowable(this::check) != null);
+        ActorSystem node = PluginFixture.start(configOf(keyspace, keyspace));
+        nodes.add(node);
+        Set<Throwable> rejections = Collections.newSetFromMap(new IdentityHashMap<>());
+
+        for (int i = 0; i < 30; i++) {
+            Throwable failure = catchThrowable(() -> CassandraStore.witness(node, "any")
+                    .read()
+                    .toCompletableFuture()
+                    .join());
+            Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                    .filter(AllNodesFailedException.class::isInstance)
+                    .forEach(cause -> ((AllNodesFailedException) cause)
+                            .getAllErrors()
+                            .values()
+                            .forEach(rejections::addAll));
+        }
+
+        assertThat(rejections).hasSizeBetween(1, 10).allMatch(AuthenticationException.class::isInstance);
+        await().atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(() -> execute("ALTER ROLE $k WITH PASSWORD = '$k'").wasApplied());
+        await().atMost(PATIENCE).until(() -> StoreHealth.of(node).faults().isEmpty());
     }
 
     @Test

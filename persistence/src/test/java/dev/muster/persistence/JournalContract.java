@@ -274,20 +274,20 @@ public abstract class JournalContract {
     }
 
     @Test
-    void stores_tagged_events_and_warns_once_per_class_that_their_tags_are_dropped() {
-        List<AtomicWrite> writes = List.of(
-                atomic(event(6, new Tagged("a-6", Set.of("audit")))),
-                atomic(event(7, new Tagged("a-7", Set.of("audit")))),
-                atomic(event(8, new Tagged(8L, Set.of("audit")))),
-                atomic(event(9, new Tagged(9, Set.<String>of()))));
+    void a_tagged_event_fails_all_writes_that_were_submitted_with_it() {
+        TestKit answers = tellWrite(List.of(single(6), atomic(event(7, new Tagged("a-7", Set.of("audit"))))));
 
-        List<String> warnings = TagWarnings.during(() -> write(writes, 4));
+        assertThat(answers.expectMsgClass(JournalProtocol.WriteMessagesFailed.class)
+                        .cause())
+                .hasMessageContainingAll("[java.lang.String]", id, "dropped-tags");
+        assertThat(replay(6, ALL, ALL, 5)).isEmpty();
+    }
 
-        assertThat(replay(6, ALL, ALL, 9)).map(PersistentRepr::payload).containsExactly("a-6", "a-7", 8L, 9);
-        assertThat(warnings)
-                .satisfiesExactly(
-                        first -> assertThat(first).contains("[java.lang.String]", id, "without its tags"),
-                        second -> assertThat(second).contains("[java.lang.Long]"));
+    @Test
+    void an_event_with_an_empty_set_of_tags_is_stored() {
+        write(List.of(atomic(event(6, new Tagged("a-6", Set.<String>of())))), 1);
+
+        assertThat(replay(6, ALL, ALL, 6)).map(PersistentRepr::payload).containsExactly("a-6");
     }
 
     private PersistentRepr event(long sequenceNr, Object payload) {

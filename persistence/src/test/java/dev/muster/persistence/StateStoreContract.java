@@ -3,9 +3,9 @@ package dev.muster.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import dev.muster.persistence.health.JournalMetrics;
 import java.io.NotSerializableException;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -76,15 +76,25 @@ public abstract class StateStoreContract {
     }
 
     @Test
-    void a_tagged_state_is_stored_with_one_warning_that_its_tag_is_dropped() {
-        List<String> warnings = TagWarnings.during(() -> {
-            write(store, 1, "untagged");
-            store.upsertObject(id, 2, 2L, "audit").toCompletableFuture().join();
-            store.upsertObject(id, 3, 3L, "audit").toCompletableFuture().join();
-        });
+    void a_tagged_state_is_refused() {
+        write(store, 1, "untagged");
 
-        assertThat(read(store)).isEqualTo(stored(3L, 3));
-        assertThat(warnings).singleElement().asString().contains("[java.lang.Long]", id, "without its tags");
+        assertThat(refusal(store.upsertObject(id, 2, 2L, "audit")))
+                .hasMessageContainingAll("[java.lang.Long]", id, "dropped-tags");
+        assertThat(read(store)).isEqualTo(stored("untagged", 1));
+    }
+
+    @Test
+    void a_tagged_state_is_stored_if_dropping_tags_is_accepted() {
+        ActorSystem accepting = PluginFixture.start(ConfigFactory.parseString("muster.accepted-risks = [dropped-tags]")
+                .withFallback(stateStore()));
+        try {
+            await(storeOf(accepting).upsertObject(id, 1, 1L, "audit"));
+        } finally {
+            PluginFixture.stop(accepting);
+        }
+
+        assertThat(read(store)).isEqualTo(stored(1L, 1));
     }
 
     @Test

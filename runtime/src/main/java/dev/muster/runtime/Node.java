@@ -691,7 +691,8 @@ public final class Node implements ReplicatedData, AutoCloseable {
          * {@code password}.
          *
          * @param url a JDBC URL such as {@code jdbc:postgresql://db/shop}; list the primary and its standbys, as in
-         *     {@code jdbc:postgresql://db1,db2/shop}, to follow a failover
+         *     {@code jdbc:postgresql://db1,db2/shop}, to follow a failover. A host other than loopback needs an
+         *     {@code sslmode} parameter
          */
         public Builder postgresql(String url) {
             Objects.requireNonNull(url, "url");

@@ -5,6 +5,7 @@ import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.PreparedStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.cql.Statement;
+import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.persistence.UnknownOutcomeException;
@@ -62,7 +63,13 @@ final class CassandraSession implements Extension {
         this.threads = NodeThreads.of(system);
         this.quorum = new QuorumMonitor(settings);
         this.restores = new RestoreDetector(settings.keyspace(), NodeThreads.of(system));
-        this.sessions = new CassandraSessionManager(settings, executor, NodeThreads.of(system), quorum, restores);
+        this.sessions = new CassandraSessionManager(
+                settings,
+                executor,
+                NodeThreads.of(system),
+                quorum,
+                restores,
+                AcceptedRisks.of(system.settings().config()));
         this.limiter = new RequestLimiter(MAX_REQUESTS, executor);
         StoreHealth.of(system).watch(this::fault);
         system.registerOnTermination(sessions::close);

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.retry.Backoff;
+import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
@@ -44,6 +45,8 @@ final class CassandraSessionManager {
     private final Executor executor;
     private final QuorumMonitor quorum;
     private final RestoreDetector restores;
+    private final AcceptedRisks acceptedRisks;
+    private final CassandraLogins logins = new CassandraLogins();
 
     /**
      * The current driver session, which may still be opening; null before the first use. Guarded by this, as is
@@ -72,7 +75,9 @@ final class CassandraSessionManager {
             Executor executor,
             NodeThreads threads,
             QuorumMonitor quorum,
-            RestoreDetector restores) {
+            RestoreDetector restores,
+            AcceptedRisks acceptedRisks) {
+        this.acceptedRisks = acceptedRisks;
         this.restores = restores;
         this.threads = threads;
         this.settings = settings;
@@ -91,7 +96,7 @@ final class CassandraSessionManager {
             scheduleHealthCheck();
         }
         if (session == null || session.isCompletedExceptionally()) {
-            session = DriverSessions.open(threads, settings)
+            session = DriverSessions.open(threads, settings, logins)
                     .whenComplete((open, failure) -> recordOpenResult(failure))
                     .thenApply(this::warnAboutRisks);
             current = session;
@@ -134,16 +139,18 @@ final class CassandraSessionManager {
     }
 
     /**
-     * Logs a warning if the keyspace's replication or the servers' guardrails are a risk. The check runs in the
-     * background and never fails the session, because a node without permission to read the schema must still start.
+     * Warns in the background about the keyspace's availability, and about the risks that are not accepted. A node has
+     * refused those before it gets here, but a command that repairs a cluster must be able to open an unsafe store.
      */
     private OpenSession warnAboutRisks(OpenSession open) {
         CompletableFuture<?> unused = KeyspaceReplication.read(open.session(), settings.keyspace())
                 .thenAccept(found -> found.ifPresent(replication -> replication
                         .findWarnings(settings, KeyspaceReplication.countServersByDatacenter(open.session()))
                         .forEach(warning -> LOG.warn("{}", warning))));
-        CompletableFuture<?> unusedCheck = ServerRestrictions.findWarnings(open.session(), settings.keyspace())
-                .thenAccept(warnings -> warnings.forEach(warning -> LOG.warn("{}", warning)));
+        CompletableFuture<?> unusedCheck = CassandraRisks.find(open.session(), settings)
+                .thenAccept(risks -> risks.stream()
+                        .filter(risk -> !acceptedRisks.contains(risk))
+                        .forEach(risk -> LOG.warn("The store is unsafe: {}", risk.description())));
         return open;
     }
 
@@ -208,7 +215,7 @@ final class CassandraSessionManager {
                 CassandraSettings.Schema.REQUIRED,
                 settings.staleWritesFoundAtRecovery(),
                 settings.driver());
-        return DriverSessions.open(threads, existing).thenCompose(newSession -> {
+        return DriverSessions.open(threads, existing, logins).thenCompose(newSession -> {
             if (!newSession
                     .storeIdentity()
                     .identity()

@@ -10,6 +10,6 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 public final class CassandraStateStore extends StateStorePlugin {
     /** Pekko calls this constructor by reflection. */
     public CassandraStateStore(ExtendedActorSystem system) {
-        super(CassandraKeyspaceStore.of(system));
+        super(system, CassandraKeyspaceStore.of(system));
     }
 }

@@ -2,12 +2,17 @@ package dev.muster.persistence.cassandra;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.record.Witness;
+import dev.muster.membership.risk.Risk;
 import dev.muster.membership.threads.NodeThreads;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorSystem;
 
 /** Startup checks and cluster record access for the Cassandra store. A node calls these methods while it starts. */
 public final class CassandraStore {
+    /** The store's identity, and what is unsafe about its setup. */
+    public record Inspection(String identity, List<Risk> risks) {}
+
     private CassandraStore() {}
 
     /**
@@ -23,19 +28,25 @@ public final class CassandraStore {
      * @throws IllegalStateException if the store cannot be used; the message gives the cause and the remedy
      */
     public static String check(Config config) {
+        return inspect(config).identity();
+    }
+
+    /** Is like {@link #check}, but also returns the risks. */
+    public static Inspection inspect(Config config) {
         try (NodeThreads threads = NodeThreads.standalone("muster-cassandra-check")) {
             CassandraSettings settings = CassandraSettings.from(config);
-            return DriverSessions.await(DriverSessions.open(threads, settings)
-                    .thenCompose(open -> new RestoreDetector(settings.keyspace(), threads)
-                            .requireNoRecordedLoss(open)
-                            .handle((intact, loss) -> open.session()
-                                    .closeAsync()
-                                    .thenCompose(closed -> loss == null
-                                            ? CompletableFuture.completedFuture(open.storeIdentity()
-                                                    .identity()
-                                                    .toString())
-                                            : CompletableFuture.<String>failedFuture(loss)))
-                            .thenCompose(result -> result)));
+            return DriverSessions.await(DriverSessions.open(threads, settings, new CassandraLogins())
+                    .thenCompose(open -> {
+                        String identity = open.storeIdentity().identity().toString();
+                        CompletableFuture<Inspection> inspection = new RestoreDetector(settings.keyspace(), threads)
+                                .requireNoRecordedLoss(open)
+                                .thenCompose(intact -> CassandraRisks.find(open.session(), settings))
+                                .thenApply(risks -> new Inspection(identity, risks));
+                        return inspection
+                                .handle((result, failure) -> true)
+                                .thenCompose(done -> open.session().closeAsync())
+                                .thenCompose(closed -> inspection);
+                    }));
         }
     }
 

@@ -29,7 +29,11 @@ public final class DriverSessions {
      * cause and the remedy.
      */
     public static CompletableFuture<CqlSession> open(Config driver) {
-        return CqlSession.builder()
+        return open(driver, new CassandraLogins());
+    }
+
+    private static CompletableFuture<CqlSession> open(Config driver, CassandraLogins logins) {
+        return logins.sessionBuilder()
                 .withConfigLoader(new DefaultDriverConfigLoader(() -> DriverSettings.effectiveConfig(driver), false))
                 .withClassLoader(DriverSessions.class.getClassLoader())
                 .buildAsync()
@@ -40,8 +44,9 @@ public final class DriverSessions {
     }
 
     /** Opens a session and verifies that the tables exist, creating them if the settings allow it. */
-    static CompletableFuture<OpenSession> open(NodeThreads threads, CassandraSettings settings) {
-        return open(settings.driver())
+    static CompletableFuture<OpenSession> open(
+            NodeThreads threads, CassandraSettings settings, CassandraLogins logins) {
+        return open(settings.driver(), logins)
                 .thenCompose(session -> closeOnFailure(
                         session,
                         CassandraSchema.verifyOrCreate(session, settings)

@@ -5,6 +5,7 @@ import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.datastax.oss.driver.api.core.metadata.Node;
+import dev.muster.membership.risk.Risk;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -78,9 +79,37 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
     }
 
     /**
-     * Returns one warning for each replication setting that risks availability or durability. A single replica causes
-     * no warning if the only server is on this machine, which indicates development.
+     * Returns the settings that can lose acknowledged writes. A single replica is none of them if the only server is on
+     * this machine, which indicates development.
      */
+    List<Risk> findRisks(CassandraSettings settings, Map<String, Integer> servers) {
+        String subject = "the keyspace [" + settings.keyspace() + "] ";
+        String howToChange = HOW_TO_CHANGE.substring(0, HOW_TO_CHANGE.length() - 1);
+        List<Risk> risks = new ArrayList<>();
+        if (sumValues(factors) == 1 && !(sumValues(servers) == 1 && DriverSettings.isLoopbackOnly(settings.driver()))) {
+            risks.add(new Risk(
+                    "single-replica",
+                    subject
+                            + "has a replication factor of 1, so its data is lost with one server. Production needs at least "
+                            + MIN_FAULT_TOLERANT + "." + howToChange));
+        }
+        if (factors.containsKey(SIMPLE_STRATEGY_KEY) && servers.size() > 1) {
+            risks.add(new Risk(
+                    "simple-strategy",
+                    subject + "uses SimpleStrategy, which may put all replicas into one of the data centers "
+                            + servers.keySet() + ". It needs NetworkTopologyStrategy." + howToChange));
+        }
+        if (!hasDurableWrites) {
+            risks.add(new Risk(
+                    "non-durable-keyspace",
+                    subject
+                            + "has durable_writes = false, so a server that crashes loses acknowledged writes; run ALTER KEYSPACE "
+                            + settings.keyspace() + " WITH durable_writes = true"));
+        }
+        return risks;
+    }
+
+    /** Returns one warning for each setting with which requests fail sooner than necessary. */
     List<String> findWarnings(CassandraSettings settings, Map<String, Integer> servers) {
         String subject = "The keyspace [" + settings.keyspace() + "] ";
 
@@ -100,9 +129,7 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
         int quorumReplicas = DriverSettings.isLocalQuorumUsed(settings.driver())
                 ? factors.getOrDefault(SIMPLE_STRATEGY_KEY, factors.getOrDefault(local, 0))
                 : sumValues(factors);
-        boolean isDevelopment =
-                quorumReplicas == 1 && allServers == 1 && DriverSettings.isLoopbackOnly(settings.driver());
-        if (!factors.isEmpty() && quorumReplicas < MIN_FAULT_TOLERANT && !isDevelopment) {
+        if (sumValues(factors) > 1 && quorumReplicas < MIN_FAULT_TOLERANT) {
             warnings.add(subject + "has a replication factor of " + quorumReplicas
                     + ", so requests fail as soon as one server" + " is down. Production needs at least "
                     + MIN_FAULT_TOLERANT + "." + HOW_TO_CHANGE);
@@ -113,14 +140,6 @@ record KeyspaceReplication(SortedMap<String, Integer> factors, boolean hasDurabl
             warnings.add(subject + "has " + quorumReplicas + " of its " + sumValues(factors) + " replicas in " + local
                     + ". The cluster record needs a majority of all replicas, so no cluster can form while the other data centers are down. Keep most replicas in "
                     + local + "." + HOW_TO_CHANGE);
-        }
-        if (factors.containsKey(SIMPLE_STRATEGY_KEY) && servers.size() > 1) {
-            warnings.add(subject + "uses SimpleStrategy, which ignores data centers, but Cassandra has "
-                    + servers.keySet() + ". It needs NetworkTopologyStrategy." + HOW_TO_CHANGE);
-        }
-        if (!hasDurableWrites) {
-            warnings.add(subject + "has durable_writes = false, so a server that crashes loses acknowledged writes."
-                    + " Turn it on with ALTER KEYSPACE.");
         }
         return warnings;
     }

@@ -2,6 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.typesafe.config.ConfigException;
+import dev.muster.membership.risk.Risk;
 import dev.muster.persistence.command.CommandArguments;
 import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.persistence.command.StoreOption;
@@ -85,7 +86,7 @@ public final class SchemaCommand {
      * @throws ConfigException if the settings cannot be read
      * @throws IllegalStateException if the tables cannot be created
      */
-    static String run(List<String> arguments) {
+    public static String run(List<String> arguments) {
         Options options = new Options();
         CommandArguments.parse(options, arguments, word -> false, USAGE);
         return run(options);
@@ -136,6 +137,9 @@ public final class SchemaCommand {
             StoreIdentity store = DriverSessions.await(CassandraSchema.verifyOrCreate(session, settings));
 
             List<String> warnings = new ArrayList<>(actual.findWarnings(settings, servers));
+            for (Risk risk : DriverSessions.await(CassandraRisks.find(session, settings))) {
+                warnings.add("Nodes start only if they accept \"" + risk.name() + "\": " + risk.description() + ".");
+            }
             if (isExplicit && !actual.factors().equals(requested.factors())) {
                 warnings.add("--copies was ignored, because the keyspace already exists with replication "
                         + actual.toCql() + "." + KeyspaceReplication.HOW_TO_CHANGE);

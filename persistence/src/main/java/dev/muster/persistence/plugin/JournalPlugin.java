@@ -26,13 +26,14 @@ import scala.jdk.javaapi.CollectionConverters;
  *
  * <p>Recovery acquires the fence of the persistence id, and a write succeeds only while that fence is held. The events
  * that an actor submits together are stored atomically, except that a write whose events cannot be serialized is
- * rejected individually. Tags are {@linkplain DroppedTags dropped with a warning}.
+ * rejected individually. A write with tags {@linkplain TagPolicy fails}.
  *
  * <p>Deleting events up to a sequence number above the highest stored one makes the id continue from that number.
  */
 public abstract class JournalPlugin extends AsyncWriteJournal {
     private final Executor dispatcher = context().dispatcher();
-    private final DroppedTags droppedTags = new DroppedTags();
+    private final TagPolicy tagPolicy =
+            new TagPolicy(context().system().settings().config());
     private final WriterRegistry writers;
 
     protected JournalPlugin(Function<ActorSystem, Store> storeOf) {
@@ -43,6 +44,11 @@ public abstract class JournalPlugin extends AsyncWriteJournal {
     public final Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> messages) {
         List<AtomicWrite> writes = new ArrayList<>();
         messages.forEach(writes::add);
+        // A failure and not a rejection, after which a classic actor would continue without the event.
+        Optional<Exception> refusal = findRefusedTags(writes);
+        if (refusal.isPresent()) {
+            return PluginFutures.toScala(CompletableFuture.failedFuture(refusal.get()));
+        }
         List<Optional<Exception>> results = new ArrayList<>(Collections.nCopies(writes.size(), Optional.empty()));
         CompletableFuture<?> stored = writes.isEmpty()
                 ? CompletableFuture.completedFuture(true)
@@ -116,19 +122,24 @@ public abstract class JournalPlugin extends AsyncWriteJournal {
     }
 
     /** Classic persistent actors leave the timestamp to the journal. */
-    private JournalEntry toEntry(PersistentRepr event) {
+    private static JournalEntry toEntry(PersistentRepr event) {
         PersistentRepr untagged = dropTags(event);
         return PekkoValues.toEntry(
                 event.timestamp() == 0 ? untagged.withTimestamp(System.currentTimeMillis()) : untagged);
     }
 
-    private PersistentRepr dropTags(PersistentRepr event) {
-        if (!(event.payload() instanceof Tagged tagged)) {
-            return event;
+    private Optional<Exception> findRefusedTags(List<AtomicWrite> writes) {
+        for (AtomicWrite write : writes) {
+            for (PersistentRepr event : CollectionConverters.asJava(write.payload())) {
+                if (event.payload() instanceof Tagged tagged && !tagged.tags().isEmpty()) {
+                    return tagPolicy.refusalOf(event.persistenceId(), tagged.payload());
+                }
+            }
         }
-        if (!tagged.tags().isEmpty()) {
-            droppedTags.report(event.persistenceId(), tagged.payload());
-        }
-        return event.withPayload(tagged.payload());
+        return Optional.empty();
+    }
+
+    private static PersistentRepr dropTags(PersistentRepr event) {
+        return event.payload() instanceof Tagged tagged ? event.withPayload(tagged.payload()) : event;
     }
 }

@@ -1,9 +1,11 @@
 package dev.muster.persistence.plugin;
 
 import dev.muster.membership.store.Store;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.persistence.state.DurableStateStoreProvider;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
@@ -15,15 +17,16 @@ import scala.concurrent.Future;
  *
  * <p>Reading a state acquires the fence of its persistence id, as recovery from a journal does, and locks out the
  * previous writer. Only the entity itself may therefore read through this plugin. It must write with the same
- * {@code String} instance that it read with (see {@link HeldStateFences}), as Pekko's own behaviors do. Tags are
- * {@linkplain DroppedTags dropped with a warning}.
+ * {@code String} instance that it read with (see {@link HeldStateFences}), as Pekko's own behaviors do. A write with a
+ * tag {@linkplain TagPolicy fails}.
  */
 public abstract class StateStorePlugin implements DurableStateStoreProvider {
     private final Store store;
     private final HeldStateFences heldFences = new HeldStateFences();
-    private final DroppedTags droppedTags = new DroppedTags();
+    private final TagPolicy tagPolicy;
 
-    protected StateStorePlugin(Store store) {
+    protected StateStorePlugin(ActorSystem system, Store store) {
+        this.tagPolicy = new TagPolicy(system.settings().config());
         this.store = store;
     }
 
@@ -61,10 +64,11 @@ public abstract class StateStorePlugin implements DurableStateStoreProvider {
             return CompletableFuture.failedFuture(
                     new IllegalArgumentException("the state of [" + persistenceId + "] must not be null"));
         }
-        if (tag != null && !tag.isEmpty()) {
-            droppedTags.report(persistenceId, state);
-        }
-        return write(persistenceId, revision, state);
+        Optional<Exception> refusal =
+                tag == null || tag.isEmpty() ? Optional.empty() : tagPolicy.refusalOf(persistenceId, state);
+        return refusal.isPresent()
+                ? CompletableFuture.failedFuture(refusal.get())
+                : write(persistenceId, revision, state);
     }
 
     /** Deletes the state regardless of its stored revision. */

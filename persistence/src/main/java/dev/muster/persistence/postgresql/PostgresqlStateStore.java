@@ -10,6 +10,6 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 public final class PostgresqlStateStore extends StateStorePlugin {
     /** Pekko calls this constructor by reflection. */
     public PostgresqlStateStore(ExtendedActorSystem system) {
-        super(PostgresqlStore.of(system));
+        super(system, PostgresqlStore.of(system));
     }
 }

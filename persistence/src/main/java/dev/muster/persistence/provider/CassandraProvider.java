@@ -42,7 +42,9 @@ public final class CassandraProvider implements StoreProvider {
 
     @Override
     public CheckedStore check(Config config) {
-        return new CheckedStore(CassandraStore.check(config), "Cassandra's keyspace " + config.getString(KEYSPACE), "");
+        CassandraStore.Inspection found = CassandraStore.inspect(config);
+        return new CheckedStore(
+                found.identity(), "Cassandra's keyspace " + config.getString(KEYSPACE), "", found.risks());
     }
 
     @Override

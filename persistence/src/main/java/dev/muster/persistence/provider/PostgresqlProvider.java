@@ -65,7 +65,7 @@ public final class PostgresqlProvider implements StoreProvider {
     public CheckedStore check(Config config) {
         PostgresqlSettings settings = PostgresqlSettings.from(config, dataSource);
         StartupCheck.Result result = StartupCheck.run(settings);
-        return new CheckedStore(result.identity(), placeOf(settings), result.marker());
+        return new CheckedStore(result.identity(), placeOf(settings), result.marker(), result.risks());
     }
 
     @Override

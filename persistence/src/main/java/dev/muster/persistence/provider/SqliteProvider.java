@@ -81,7 +81,11 @@ public final class SqliteProvider implements StoreProvider {
                     e);
         }
         Path file = fileOf(config).normalize();
-        return new CheckedStore(SqliteFile.check(file), String.valueOf(file.getParent()), "");
+        return new CheckedStore(
+                SqliteFile.check(file),
+                String.valueOf(file.getParent()),
+                "",
+                SqliteFile.findRisks(SqliteSettings.from(config)));
     }
 
     @Override

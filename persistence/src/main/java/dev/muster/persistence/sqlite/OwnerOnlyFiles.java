@@ -1,9 +1,11 @@
 package dev.muster.persistence.sqlite;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -28,9 +30,21 @@ final class OwnerOnlyFiles {
         }
         try {
             Files.createDirectory(directory, permissionAttributes(directory, "rwx------"));
+            flushAncestors(directory);
         } catch (FileAlreadyExistsException alreadyExists) {
             if (!Files.isDirectory(directory)) {
                 throw alreadyExists;
+            }
+        }
+    }
+
+    /** SQLite flushes only the journal's own directory, but a power failure must not remove the path to it either. */
+    private static void flushAncestors(Path directory) {
+        for (Path above = directory.toAbsolutePath().getParent(); above != null; above = above.getParent()) {
+            try (FileChannel channel = FileChannel.open(above, StandardOpenOption.READ)) {
+                channel.force(true);
+            } catch (IOException unsupported) {
+                return; // Windows cannot open a directory, and one that is unreadable is not new.
             }
         }
     }

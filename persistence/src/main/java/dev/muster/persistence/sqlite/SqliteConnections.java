@@ -2,6 +2,7 @@ package dev.muster.persistence.sqlite;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Properties;
 import org.sqlite.JDBC;
 import org.sqlite.SQLiteConfig;
@@ -32,6 +33,15 @@ public final class SqliteConnections {
         // Disable the retrieval of generated keys, for which the driver runs an extra statement after each insert.
         // Older drivers have no setter for this property.
         properties.setProperty("jdbc.get_generated_keys", "false");
-        return JDBC.createConnection(JDBC.PREFIX + pathOrUri, properties);
+        SQLiteConnection connection = JDBC.createConnection(JDBC.PREFIX + pathOrUri, properties);
+        // On macOS, a plain fsync leaves the data in the drive's cache. Other systems ignore this pragma. The driver's
+        // own option for it has no effect.
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("PRAGMA fullfsync = ON");
+        } catch (SQLException failed) {
+            connection.close();
+            throw failed;
+        }
+        return connection;
     }
 }

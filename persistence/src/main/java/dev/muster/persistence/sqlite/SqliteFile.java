@@ -1,19 +1,19 @@
 package dev.muster.persistence.sqlite;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.record.Witness;
+import dev.muster.membership.risk.Risk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.ActorSystem;
-import org.slf4j.Logger;
 
 /** Startup checks and cluster record access for the SQLite store. A node calls these methods while it starts. */
 public final class SqliteFile {
-    private static final Logger LOG = OneLineLogger.of(SqliteFile.class);
     static final Duration BUSY_TIMEOUT = Duration.ofSeconds(3);
 
     private SqliteFile() {}
@@ -49,17 +49,36 @@ public final class SqliteFile {
                 identity = db.storeIdentity();
             }
             SqliteWitness.dropClusterRecordsIfFileUnused(file);
-            if (OwnerOnlyFiles.isWorldReadable(file)) {
-                LOG.warn(
-                        "The journal [{}] is readable by every user of this machine; make it private "
-                                + "with: chmod o= {}*",
-                        file,
-                        file);
-            }
             return identity;
-        } catch (SQLException | IOException unusable) {
+        } catch (SQLException unusable) {
             throw new IllegalStateException(unusable.getMessage(), unusable);
         }
+    }
+
+    /**
+     * Returns what is unsafe about the settings, and about the file, which must exist.
+     *
+     * @throws IllegalStateException if the file's permissions cannot be read
+     */
+    public static List<Risk> findRisks(SqliteSettings settings) {
+        List<Risk> risks = new ArrayList<>();
+        if (settings.synchronous() != SqliteSettings.Synchronous.FULL) {
+            risks.add(new Risk(
+                    "unflushed-writes",
+                    "muster.persistence.sqlite.synchronous is " + settings.synchronous()
+                            + ", so a power failure loses acknowledged writes; remove the setting"));
+        }
+        try {
+            if (OwnerOnlyFiles.isWorldReadable(settings.file())) {
+                risks.add(new Risk(
+                        "world-readable-journal",
+                        "every user of this machine can read the journal; run chmod o= " + settings.file()
+                                + "* to make it private"));
+            }
+        } catch (IOException unreadable) {
+            throw new IllegalStateException("cannot read the permissions of " + settings.file(), unreadable);
+        }
+        return risks;
     }
 
     private static void requireNotRetired(Path file, JournalConnection db) throws SQLException {

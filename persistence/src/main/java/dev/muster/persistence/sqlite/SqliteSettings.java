@@ -11,7 +11,7 @@ import java.util.Locale;
  *
  * @param file the path of the database file, which must be on a local disk. It is made absolute and normalized. The
  *     file and its directory are created if they are missing. Key {@code file}, no default
- * @param synchronous the durability of acknowledged writes. Key {@code synchronous}, default {@code NORMAL}
+ * @param synchronous the durability of acknowledged writes. Key {@code synchronous}, default {@code FULL}
  * @param queueWrites how many writes may be queued for the writer thread before further ones fail. Key
  *     {@code queue-writes}, 1 to 1,000,000, default 8192
  * @param batchWrites the maximum number of queued writes per transaction. Key {@code batch-writes}, 1 to 100,000,
@@ -37,7 +37,7 @@ public record SqliteSettings(
          * missing.
          */
         NORMAL,
-        /** Writes also survive a power failure, at the cost of one fsync per commit. */
+        /** Writes also survive a power failure, at the cost of one fsync per commit, which concurrent writes share. */
         FULL
     }
 
@@ -59,7 +59,7 @@ public record SqliteSettings(
 
     /** Returns the default settings for {@code file}. */
     public static SqliteSettings of(Path file) {
-        return new SqliteSettings(file, Synchronous.NORMAL, 8192, 512, Duration.ofSeconds(3), 2);
+        return new SqliteSettings(file, Synchronous.FULL, 8192, 512, Duration.ofSeconds(3), 2);
     }
 
     /**

@@ -10,6 +10,6 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 public final class SqliteStateStore extends StateStorePlugin {
     /** Pekko calls this constructor by reflection. */
     public SqliteStateStore(ExtendedActorSystem system) {
-        super(SqliteStore.of(system));
+        super(system, SqliteStore.of(system));
     }
 }

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 
 /**
  * The single thread that writes to one journal file in this JVM. It drains a bounded queue and commits each batch as
- * one {@code BEGIN IMMEDIATE} transaction (group commit). A future completes only after the commit.
+ * one {@code BEGIN IMMEDIATE} transaction (group commit), so the writes that arrive during one flush share the next. A future completes only after the commit.
  *
  * <p>If a task fails, the batch is rolled back and run again with a savepoint around each task, so that only the failed
  * task is undone. If the transaction as a whole fails, all of its tasks fail, unless the cause was a lock. The next

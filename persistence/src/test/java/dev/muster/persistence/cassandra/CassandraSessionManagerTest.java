@@ -14,6 +14,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.cassandra.CassandraProxy;
+import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.health.StoreHealth;
@@ -150,7 +151,8 @@ class CassandraSessionManagerTest {
                 system.dispatcher(),
                 threads,
                 new QuorumMonitor(settings),
-                new RestoreDetector(KEYSPACE, threads));
+                new RestoreDetector(KEYSPACE, threads),
+                AcceptedRisks.of(system.settings().config()));
         system.registerOnTermination(sessions::close);
         OpenSession old = sessions.getOrOpen().join();
 

@@ -3,6 +3,7 @@ package dev.muster.persistence.cassandra;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.risk.Risk;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -30,8 +31,13 @@ class KeyspaceReplicationTest {
     @Test
     void one_replica_is_fine_only_for_a_single_server_on_this_machine() {
         assertThat(warnings(LOOPBACK, Map.of("east", 1), Map.of("east", 1))).isEmpty();
-        assertThat(warnings(LOOPBACK, Map.of("east", 1), Map.of("east", 3))).hasSize(1);
-        assertThat(warnings(REMOTE, Map.of("east", 1), Map.of("east", 1))).hasSize(1);
+        assertThat(risks(LOOPBACK, Map.of("east", 1), Map.of("east", 1))).isEmpty();
+        assertThat(risks(LOOPBACK, Map.of("east", 1), Map.of("east", 3)))
+                .map(Risk::name)
+                .containsExactly("single-replica");
+        assertThat(risks(REMOTE, Map.of("east", 1), Map.of("east", 1)))
+                .map(Risk::name)
+                .containsExactly("single-replica");
     }
 
     @Test
@@ -62,18 +68,25 @@ class KeyspaceReplicationTest {
     }
 
     @Test
-    void the_simple_strategy_is_reported_if_there_are_several_data_centers() {
-        assertThat(warnings(REMOTE, Map.of(KeyspaceReplication.SIMPLE_STRATEGY_KEY, 3), Map.of("east", 3, "west", 3)))
+    void the_simple_strategy_is_a_risk_if_there_are_several_data_centers() {
+        assertThat(risks(REMOTE, Map.of(KeyspaceReplication.SIMPLE_STRATEGY_KEY, 3), Map.of("east", 3, "west", 3)))
                 .singleElement()
                 .asString()
                 .contains("SimpleStrategy", "Every range must keep one of its replicas");
     }
 
     private static List<String> warnings(String driver, Map<String, Integer> factors, Map<String, Integer> servers) {
-        CassandraSettings settings = CassandraSettings.from(
+        return new KeyspaceReplication(new TreeMap<>(factors), true).findWarnings(settings(driver), servers);
+    }
+
+    private static List<Risk> risks(String driver, Map<String, Integer> factors, Map<String, Integer> servers) {
+        return new KeyspaceReplication(new TreeMap<>(factors), true).findRisks(settings(driver), servers);
+    }
+
+    private static CassandraSettings settings(String driver) {
+        return CassandraSettings.from(
                 ConfigFactory.parseString(driver + ", basic.load-balancing-policy.local-datacenter = east")
                         .atKey(DriverSettings.ROOT)
                         .withFallback(ConfigFactory.defaultReference()));
-        return new KeyspaceReplication(new TreeMap<>(factors), true).findWarnings(settings, servers);
     }
 }

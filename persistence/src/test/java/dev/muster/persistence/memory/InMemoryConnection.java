@@ -77,7 +77,7 @@ final class InMemoryConnection implements Store {
 
     public static final class States extends StateStorePlugin {
         public States(ExtendedActorSystem system) {
-            super(new InMemoryConnection(system));
+            super(system, new InMemoryConnection(system));
         }
     }
 

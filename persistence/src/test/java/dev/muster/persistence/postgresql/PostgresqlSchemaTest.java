@@ -11,6 +11,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import dev.muster.membership.risk.Risk;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
@@ -96,16 +97,17 @@ class PostgresqlSchemaTest {
 
     @Test
     @Tag("slow")
-    void a_view_on_a_body_does_not_prevent_the_upgrade() {
+    void samples_that_a_view_on_a_body_has_kept_are_a_risk_until_they_are_deleted() {
         gatherStatistics();
         sql(url, "CREATE VIEW sizes AS SELECT octet_length(body) FROM muster.state");
 
-        check(url);
+        List<Risk> risks = check(url);
 
         assertThat(isUpgraded()).isTrue();
-        assertThat(warnings.list).hasSize(1);
-        sql(url, warnings.list.get(0).getFormattedMessage().replaceFirst(".* run: ", ""));
+        assertThat(risks).map(Risk::name).containsExactly("sampled-bodies");
+        sql(url, risks.get(0).description().replaceFirst(".* run: ", ""));
         assertThat(sql(url, COUNT_STATISTICS)).isZero();
+        assertThat(check(url)).isEmpty();
     }
 
     @Test
@@ -113,7 +115,7 @@ class PostgresqlSchemaTest {
     void beside_a_dump_a_node_works_on_version_1_and_upgrades_afterward() throws SQLException {
         gatherStatistics();
         try (Connection dump = begin(url, "LOCK muster.event, muster.writer IN ACCESS SHARE MODE")) {
-            check(url);
+            assertThat(check(url)).isEmpty();
             try (StoreClient node = new StoreClient(url)) {
                 assertWorks(node, "before");
                 eventually().until(() -> !warnings.list.isEmpty());
@@ -159,7 +161,7 @@ class PostgresqlSchemaTest {
                 GRANT USAGE ON SCHEMA muster TO ROLE;
                 GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA muster TO ROLE;
                 GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA muster TO ROLE""".replace("ROLE", user));
-        check(urlOf(user));
+        assertThat(check(urlOf(user))).map(Risk::name).containsExactly("outdated-schema");
         try (StoreClient node = new StoreClient(urlOf(user))) {
             assertWorks(node, "before");
             eventually().until(() -> !warnings.list.isEmpty());
@@ -169,7 +171,7 @@ class PostgresqlSchemaTest {
             eventually().until(node.store.database()::isSchemaUpgraded);
             assertWorks(node, "after");
         }
-        check(urlOf(user));
+        assertThat(check(urlOf(user))).isEmpty();
         assertThat(warnings.list).singleElement().asString().contains("muster ctl schema --apply");
         assertThat(sql(url, """
                 SELECT count(*) FROM pg_proc
@@ -194,7 +196,10 @@ class PostgresqlSchemaTest {
     @Test
     @Tag("slow")
     void a_node_does_not_upgrade_if_the_settings_forbid_it() {
-        check(url, "create-schema = off");
+        assertThat(check(url, "create-schema = off"))
+                .singleElement()
+                .asString()
+                .contains("outdated-schema", "ctl schema --apply");
 
         assertThat(isUpgraded()).isFalse();
     }
@@ -271,7 +276,8 @@ class PostgresqlSchemaTest {
         return url.replaceFirst("\\?.*", "?user=" + role + "&password=secret");
     }
 
-    private static void check(String url, String... settings) {
-        StartupCheck.run(PostgresqlSettings.from(StoreClient.config(url, settings), null));
+    private static List<Risk> check(String url, String... settings) {
+        return StartupCheck.run(PostgresqlSettings.from(StoreClient.config(url, settings), null))
+                .risks();
     }
 }

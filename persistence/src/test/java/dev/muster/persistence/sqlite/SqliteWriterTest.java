@@ -249,6 +249,14 @@ class SqliteWriterTest {
         assertThat(attempts).hasValueBetween(1, 40);
     }
 
+    @Test
+    void by_default_every_commit_is_flushed_through_the_cache_of_the_drive() throws SQLException {
+        try (JournalConnection db = JournalConnection.open(SqliteSettings.of(settings.file()))) {
+            assertThat(db.queryLong("PRAGMA synchronous")).isEqualTo(2);
+            assertThat(db.queryLong("PRAGMA fullfsync")).isOne();
+        }
+    }
+
     /**
      * Checks only SQLite's numeric value for each level, and relies on SQLite's guarantee that FULL syncs every commit.
      */

@@ -56,6 +56,13 @@ final class ShareClaims {
             AND a.xact_start < clock_timestamp() - make_interval(secs => ?)
             AND a.wait_event IS DISTINCT FROM 'SyncRep'""".formatted(LOCK_KEY);
 
+    /** PostgreSQL hides the age of another role's transaction, so {@link #END_HOLDER} does not find it. */
+    private static final String FIND_HIDDEN_HOLDER = """
+        SELECT quote_ident(current_user), a.pid FROM pg_locks l JOIN pg_stat_activity a USING (pid)
+        WHERE l.locktype = 'advisory' AND l.granted AND l.objsubid = 1 AND a.datname = current_database()
+            AND (l.classid::bigint << 32 | l.objid::bigint) = %s
+            AND NOT pg_has_role(a.usesysid, 'USAGE') AND NOT pg_has_role('pg_read_all_stats', 'USAGE')""".formatted(LOCK_KEY);
+
     private final Duration takeoverAge;
     private final Duration lockTimeout;
     private volatile boolean isUnsupported;
@@ -89,12 +96,18 @@ final class ShareClaims {
             return;
         }
         String name = share + ":" + consumerKey;
+        long reportNanos = System.nanoTime() + takeoverAge.toNanos();
+        boolean isReported = false;
         try {
             while (tables.query(TRY_CLAIM, timeLimit.plus(IDLE_MARGIN).toMillis(), lockTimeout.toMillis(), name)
                             .get(0)
                             .number()
                     == 0) {
                 endFormerOwner(tables, name);
+                if (!isReported && System.nanoTime() - reportNanos >= 0) {
+                    isReported = true;
+                    reportHiddenHolder(tables, name);
+                }
                 Thread.sleep(POLL_INTERVAL.toMillis());
             }
         } catch (InterruptedException interrupted) {
@@ -121,6 +134,17 @@ final class ShareClaims {
                     "Ended the database session {}, in which a former owner held the consumer share [{}]",
                     ended.number(),
                     name);
+        }
+    }
+
+    private static void reportHiddenHolder(ConsumerTables tables, String name) throws SQLException {
+        for (Row holder : tables.query(FIND_HIDDEN_HOLDER, name)) {
+            LOG.warn(
+                    "The database session {} of another role holds the consumer share [{}], and this node may not end it."
+                            + " Run: GRANT pg_read_all_stats, pg_signal_backend TO {}",
+                    holder.number(),
+                    name,
+                    holder.text());
         }
     }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.persistence.cassandra.SchemaCommand;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.store.CassandraStatementLimiter;
 import java.io.IOException;
@@ -40,6 +41,11 @@ final class CassandraDatabase implements StoreDatabase {
                 .build();
         session.setSchemaMetadataEnabled(false); // Each CREATE would wait a second for its refresh.
         CassandraDump.restore(session, keyspace, statements);
+    }
+
+    /** Adds the missing tables, as an operator does. */
+    void applySchema() {
+        SchemaCommand.run(List.of("--apply", "--servers", proxy.address(), "--keyspace", keyspace));
     }
 
     void useViewDatabase(String url) {

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Tag;
 
 /**
  * Runs the tests of {@link ReleasedStoresTest} on a copy of each released keyspace. A copy has only the tables of its
- * release, and the node may not create any, so these tests fail if the current version needs a schema change.
+ * release, and the node may not create any, so these tests fail if the current version needs a schema change. Only
+ * the first release lacks a table, which {@code ctl schema --apply} adds.
  */
 @Tag("real-time")
 @Tag("slow")
@@ -30,7 +31,9 @@ class ReleasedCassandraStoresTest {
     class CassandraOf9d59e53 extends ReleasedStoresTest.WithEntities {
         @Override
         StoreDatabase open(Path directory) throws IOException, InterruptedException {
-            return cassandra("9d59e53");
+            CassandraDatabase database = cassandra("9d59e53");
+            database.applySchema();
+            return database;
         }
     }
 

@@ -64,7 +64,8 @@ public final class ReplicatedPostgresql implements AutoCloseable {
     public String url() {
         return servers.stream()
                 .map(server -> server.address)
-                .collect(joining(",", "jdbc:postgresql://", "/postgres?user=" + USER + "&password=" + password));
+                .collect(joining(
+                        ",", "jdbc:postgresql://", "/postgres?sslmode=disable&user=" + USER + "&password=" + password));
     }
 
     /** Returns the index of the host that has the primary. */

@@ -27,6 +27,7 @@ public final class BorrowingViewConnections implements ViewConnections, AutoClos
     private final PostgresqlSettings settings;
     private final DataSource dataSource;
     private final NodeThreads threads;
+    private final Logins logins = new Logins();
     private final ThreadPoolExecutor writers;
     private final ThreadPoolExecutor readers;
 
@@ -112,7 +113,7 @@ public final class BorrowingViewConnections implements ViewConnections, AutoClos
     }
 
     private <R> R runOnBorrowedConnection(Task<R> task) throws SQLException {
-        Connection borrowed = Connector.borrow(dataSource);
+        Connection borrowed = logins.attempt(() -> Connector.borrow(dataSource));
         // The network timeout covers only reads, but a write to a server that has vanished blocks too.
         AtomicReference<@Nullable Connection> abortable = new AtomicReference<>(borrowed);
         ScheduledTask watchdog = threads.schedule(

@@ -1,11 +1,13 @@
 package dev.muster.persistence.postgresql.connection;
 
+import dev.muster.membership.address.HostName;
 import dev.muster.persistence.store.PooledConnections;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -37,11 +39,11 @@ public final class Connector {
             has_table_privilege('pg_catalog.pg_stat_activity', 'SELECT');
         COMMIT""";
 
-    /** Finds a commit of this role that has been waiting for a synchronous standby. */
+    /** Finds a commit of this role, or a visible one of a node with another role, that has been waiting for a synchronous standby. */
     private static final String FIND_WAITING_COMMIT = """
         BEGIN ISOLATION LEVEL READ COMMITTED;
-        SELECT FROM pg_stat_activity WHERE usename = current_user AND wait_event = 'SyncRep'
-            AND query_start < now() - make_interval(secs => ?);
+        SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query_start < now() - make_interval(secs => ?)
+            AND (usename = current_user OR datname = current_database() AND starts_with(ltrim(query), ?));
         COMMIT""";
 
     private static final String WAITING_FOR_STANDBY =
@@ -189,11 +191,27 @@ public final class Connector {
         // Error messages would otherwise quote users' data.
         properties.setProperty("logServerErrorDetail", "false");
         // The driver's own message for a malformed URL would repeat it, with any password.
-        if (org.postgresql.Driver.parseURL(settings.url(), properties) == null) {
+        Properties parsed = org.postgresql.Driver.parseURL(settings.url(), properties);
+        if (parsed == null) {
             throw SqlErrors.unsuitable("the driver cannot parse " + PostgresqlSettings.ROOT
                     + ".url; check its hosts, ports and parameters");
         }
+        requireChosenSslMode(parsed);
         return Objects.requireNonNull(new org.postgresql.Driver().connect(url, properties));
+    }
+
+    /** Runs before the login, because that already sends the password. {@code ssl=true} means {@code verify-full}. */
+    static void requireChosenSslMode(Properties url) throws SQLException {
+        String ssl = url.getProperty("ssl", "false");
+        boolean isChosen = url.getProperty("sslmode") != null || ssl.isEmpty() || Boolean.parseBoolean(ssl);
+        boolean isLoopback = Arrays.stream(
+                        url.getProperty("PGHOST", "localhost").split(",", -1))
+                .allMatch(host -> host.isEmpty() || HostName.of(host).isLoopback());
+        if (!isChosen && !isLoopback) {
+            throw SqlErrors.unsuitable("the URL has no sslmode, so the driver would send the password and all data to"
+                    + " any server that answers, even unencrypted; add sslmode=verify-full&sslrootcert=CA-FILE to the"
+                    + " URL, or sslmode=prefer if you trust the network");
+        }
     }
 
     private static void requireSuitableServer(
@@ -229,6 +247,7 @@ public final class Connector {
     private static boolean isCommitWaiting(Connection connection, PostgresqlSettings settings) throws SQLException {
         try (PreparedStatement query = Transaction.prepareScript(connection, FIND_WAITING_COMMIT)) {
             query.setDouble(1, settings.timeout().toMillis() / 2000.0);
+            query.setString(2, PostgresqlSchema.qualify(Transaction.MARKER, settings.schema()));
             query.execute();
             query.getMoreResults();
             return query.getResultSet().next();

@@ -45,6 +45,7 @@ public final class Database implements AutoCloseable {
     private final PostgresqlSettings settings;
     private final Runnable onUnknownOutcome;
     private final SharedConnections connections;
+    private final Logins logins = new Logins();
     private final List<RequestQueue> queues = new ArrayList<>();
     private final List<Worker> workers = new ArrayList<>();
     private final RequestQueue writes;
@@ -232,7 +233,7 @@ public final class Database implements AutoCloseable {
     }
 
     Session openSession() throws SQLException {
-        Connection connection = Connector.openForSession(settings);
+        Connection connection = logins.attempt(() -> Connector.openForSession(settings));
         try {
             Session session = new Session(connection, this, Connector.allowsNamedStatements(connection, settings));
             requireSameStore(session);

@@ -13,6 +13,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -135,6 +136,24 @@ public final class PostgresqlSchema {
                 }
             }
             return warnings;
+        }
+    }
+
+    /**
+     * Returns the tables whose bodies the planner has sampled, as a list of SQL values. The upgrade cannot remove the
+     * samples of a column on which a view depends.
+     */
+    static Optional<String> findSampledTables(Connection connection, String schema) throws SQLException {
+        String sql = """
+                SELECT string_agg(format('%L::regclass', format('%I.%I', schemaname, tablename)), ', ' ORDER BY tablename)
+                FROM pg_stats WHERE schemaname = ? AND attname = 'body' AND tablename IN ('event', 'snapshot', 'state')""";
+        try {
+            return Optional.ofNullable(queryText(connection, sql, schema));
+        } catch (SQLException failed) {
+            if (SqlErrors.stateOf(failed).equals(INSUFFICIENT_PRIVILEGE)) {
+                return Optional.empty();
+            }
+            throw failed;
         }
     }
 

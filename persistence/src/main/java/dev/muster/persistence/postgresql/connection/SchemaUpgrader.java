@@ -5,6 +5,7 @@ import dev.muster.membership.retry.Backoff;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -31,6 +32,14 @@ final class SchemaUpgrader {
     private long nextAttemptNanos = System.nanoTime();
     private String loggedObstacle = "";
 
+    /**
+     * Why the schema is still outdated.
+     *
+     * @param description the cause and the remedy, as a clause
+     * @param isTemporary whether the node's own retries will overcome it
+     */
+    record Hindrance(String description, boolean isTemporary) {}
+
     SchemaUpgrader(Database database) {
         this.database = database;
     }
@@ -38,26 +47,31 @@ final class SchemaUpgrader {
     /**
      * Upgrades the schema if the settings and the user's privileges allow it.
      *
-     * @return why the schema is still outdated and what to do, or an empty string if it has been upgraded
+     * @return empty if it has been upgraded
      * @throws SQLException if the connection has failed
      */
-    static String tryUpgrade(Connection connection, PostgresqlSettings settings) throws SQLException {
+    static Optional<Hindrance> tryUpgrade(Connection connection, PostgresqlSettings settings) throws SQLException {
         String command = "muster ctl schema --apply --database JDBC-URL --schema " + settings.schema();
         if (!settings.createsSchema()) {
-            return "create-schema is off. Have the owner of the tables run: " + command;
+            return Optional.of(
+                    new Hindrance("create-schema is off. Have the owner of the tables run: " + command, false));
         }
         if (!PostgresqlSchema.mayUpgrade(connection, settings.schema())) {
-            return "this user may not change it. Have the owner of the tables run: " + command;
+            return Optional.of(
+                    new Hindrance("this user may not change it. Have the owner of the tables run: " + command, false));
         }
         try {
             PostgresqlSchema.upgrade(connection, settings.schema()).forEach(warning -> LOG.warn("{}", warning));
             LOG.info("Upgraded {} to version {}", settings, PostgresqlSchema.LATEST_VERSION);
-            return "";
+            return Optional.empty();
         } catch (SQLException failed) {
             if (!SqlErrors.wasRolledBack(failed)) {
                 throw failed;
             }
-            return PostgresqlSchema.describeUpgradeFailure(failed) + ". The node retries, or you can run: " + command;
+            boolean isTemporary = SqlErrors.isTransient(failed);
+            String remedy = isTemporary ? ". The node retries, or you can run: " : ". Remove the cause, and run: ";
+            return Optional.of(
+                    new Hindrance(PostgresqlSchema.describeUpgradeFailure(failed) + remedy + command, isTemporary));
         }
     }
 
@@ -101,7 +115,9 @@ final class SchemaUpgrader {
         nextAttemptNanos = System.nanoTime()
                 + BACKOFF.jitteredNanos(
                         ++failedAttempts, ThreadLocalRandom.current().nextDouble());
-        String obstacle = tryUpgrade(session.connection(), database.settings());
+        String obstacle = tryUpgrade(session.connection(), database.settings())
+                .map(Hindrance::description)
+                .orElse("");
         if (!obstacle.isEmpty() && !obstacle.equals(loggedObstacle)) {
             loggedObstacle = obstacle;
             LOG.warn(

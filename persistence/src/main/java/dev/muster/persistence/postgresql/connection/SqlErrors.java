@@ -75,6 +75,13 @@ public final class SqlErrors {
         return category == Category.CONNECTION || category == Category.CONTENTION;
     }
 
+    /** Returns whether the server has rejected the credentials. PgBouncer reports that as a protocol violation. */
+    static boolean isRejectedLogin(SQLException error) {
+        return stateOf(error).startsWith("28")
+                || (stateOf(error).equals("08P01")
+                        && String.valueOf(error.getMessage()).contains("authentication failed"));
+    }
+
     static StoreFault toFault(PostgresqlSettings settings, SQLException error) {
         return new StoreFault(
                 stateOf(error).equals(DISK_FULL) ? StoreFault.Kind.FULL : StoreFault.Kind.UNAVAILABLE,

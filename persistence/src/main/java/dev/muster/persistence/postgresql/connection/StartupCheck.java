@@ -1,10 +1,12 @@
 package dev.muster.persistence.postgresql.connection;
 
+import dev.muster.membership.risk.Risk;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Checks the database before a node starts, so that a wrong setting is reported at once and with its cause. */
@@ -14,8 +16,9 @@ public final class StartupCheck {
      *
      * @param identity chosen at random when the tables were created; a restored dump has the same
      * @param marker a random token that the check has written. Only the same database has it, and no earlier copy
+     * @param risks what is unsafe about the schema
      */
-    public record Result(String identity, String marker) {}
+    public record Result(String identity, String marker, List<Risk> risks) {}
 
     /** Each attempt waits 5 s for another node that is creating the tables. */
     private static final int MAX_ATTEMPTS = 6;
@@ -23,7 +26,7 @@ public final class StartupCheck {
     private StartupCheck() {}
 
     /**
-     * Connects, and creates or upgrades the schema if the settings allow it. A failed upgrade is no obstacle.
+     * Connects, and creates or upgrades the schema if the settings allow it. An upgrade that only waits for a lock is left to the running node.
      *
      * @throws IllegalStateException if the store cannot be used; the message gives the cause and the remedy
      */
@@ -53,19 +56,30 @@ public final class StartupCheck {
                 insert.setLong(1, marker);
                 insert.execute();
             }
-            tryUpgrade(connection, settings);
-            return new Result(store.identity(), Long.toString(marker));
+            return new Result(store.identity(), Long.toString(marker), upgradeAndFindRisks(connection, settings));
         }
     }
 
-    private static void tryUpgrade(Connection connection, PostgresqlSettings settings) {
-        try {
-            if (!PostgresqlSchema.isUpgraded(connection, settings.schema())) {
-                SchemaUpgrader.tryUpgrade(connection, settings);
-            }
-        } catch (SQLException ignored) {
-            // The running node tries again, and logs what is in the way.
+    private static List<Risk> upgradeAndFindRisks(Connection connection, PostgresqlSettings settings)
+            throws SQLException {
+        Optional<SchemaUpgrader.Hindrance> hindrance = PostgresqlSchema.isUpgraded(connection, settings.schema())
+                ? Optional.empty()
+                : SchemaUpgrader.tryUpgrade(connection, settings);
+        if (hindrance.isPresent()) {
+            return hindrance.get().isTemporary()
+                    ? List.of()
+                    : List.of(new Risk(
+                            "outdated-schema",
+                            settings + " has version 1, on which samples of the data outlive an erasure. It was not"
+                                    + " upgraded, because " + hindrance.get().description()));
         }
+        return PostgresqlSchema.findSampledTables(connection, settings.schema())
+                .map(tables -> new Risk(
+                        "sampled-bodies",
+                        "pg_stats keeps samples of the data in " + settings + ", which outlive an erasure. Have a"
+                                + " superuser run: DELETE FROM pg_statistic WHERE starelid IN (" + tables + ")"))
+                .stream()
+                .toList();
     }
 
     /** Returns whether the database contains the marker of another node's check. */

@@ -48,7 +48,7 @@ record LifecycleStore(
             case "sqlite" ->
                 new LifecycleStore(
                         name,
-                        "SQLite: synchronous = NORMAL",
+                        "SQLite: synchronous = FULL",
                         IN_FLIGHT,
                         unique -> BenchStore.sqlite(directory.resolve(unique)),
                         Optional.empty(),

@@ -53,6 +53,7 @@ public final class LockNode {
         System.setProperty(
                 "muster.persistence.sqlite.synchronous",
                 params.getString("subject").equals("full") ? "FULL" : "NORMAL");
+        System.setProperty("muster.accepted-risks", "unflushed-writes");
         Node node = Node.named("bench")
                 .port(port)
                 .seeds(params.getString("seeds").split(",", -1))

@@ -88,6 +88,7 @@ final class EventWriteLoad {
                 .toArray();
         return NamedValues.empty()
                 .with("rate", count / ((sortedReplyTimes[count - 1] - startNanos) / 1e9))
+                .with("events", count)
                 .with("pause", longestNanos / 1e6)
                 .with("p50", Percentile.of(millis, 0.5))
                 .with("p99", Percentile.of(millis, 0.99))

@@ -9,12 +9,17 @@ import dev.muster.benchmarks.process.BenchProcess;
 import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.harness.WorkDirectory;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * The {@code store} case. Measures the events persisted per second, by one JVM and by several that share a journal, and
@@ -45,7 +50,7 @@ public final class SqliteStoreBenchmark {
         List<String> modes = options.choices("modes", Defaults.always("write,recover"), List.of("write", "recover"));
         if (modes.contains("write")) {
             for (int nodes : options.intValues("nodes", new Defaults("1,3", "1"), 9)) {
-                for (int entities : options.intValues("entities", new Defaults("1,1000", "1000"), 1_000_000)) {
+                for (int entities : options.intValues("entities", new Defaults("1,100,1000", "1000"), 1_000_000)) {
                     benchmark.measureWrites(nodes, entities);
                 }
             }
@@ -67,8 +72,14 @@ public final class SqliteStoreBenchmark {
             }
             for (int round = -warmUps; round < rounds; round++) {
                 sheet.reportProgress(cell + ", round " + round);
+                Map<String, Double> rates = new HashMap<>();
                 for (JournalGroup group : RoundOrder.forRound(groups, round + warmUps)) {
-                    runWriteRound(cell, group, entities, round);
+                    rates.put(group.subject, runWriteRound(cell, group, entities, round));
+                }
+                Double flushed = rates.get("full");
+                Double unflushed = rates.get("normal");
+                if (round >= 0 && flushed != null && unflushed != null) {
+                    sheet.add(cell, "% of the unflushed rate", "full", 100 * flushed / unflushed);
                 }
             }
         } finally {
@@ -78,9 +89,11 @@ public final class SqliteStoreBenchmark {
         }
     }
 
-    private void runWriteRound(String cell, JournalGroup group, int entities, int round)
+    /** Returns the events per second. */
+    private double runWriteRound(String cell, JournalGroup group, int entities, int round)
             throws IOException, InterruptedException {
         int seconds = options.intValue("seconds", new Defaults("5", "1"), 1000);
+        int commitsBefore = group.countCommits();
         for (int index = 0; index < group.children.size(); index++) {
             NamedValues request = NamedValues.empty()
                     .with("prefix", "n" + index + "-")
@@ -90,6 +103,7 @@ public final class SqliteStoreBenchmark {
             group.children.get(index).sendCommand("write", request);
         }
         double rate = 0;
+        double events = 0;
         double longestPause = 0;
         double median = 0;
         double p99 = 0;
@@ -97,6 +111,7 @@ public final class SqliteStoreBenchmark {
         for (BenchProcess child : group.children) {
             NamedValues result = child.awaitReply(COMMAND_TIMEOUT);
             rate += result.getDouble("rate");
+            events += result.getInt("events");
             cpu += result.getDouble("cpu") * result.getDouble("rate");
             longestPause = Math.max(longestPause, result.getDouble("pause"));
             median = Math.max(median, result.getDouble("p50"));
@@ -108,7 +123,15 @@ public final class SqliteStoreBenchmark {
             sheet.add(cell, "p99 ms", group.subject, p99);
             sheet.add(cell, "longest pause ms", group.subject, longestPause);
             sheet.add(cell, "CPU us", group.subject, cpu / rate);
+            if (group.subject.equals("full")) {
+                sheet.add(
+                        cell,
+                        "flushes per 1,000 events",
+                        "full",
+                        1e3 * (group.countCommits() - commitsBefore) / events);
+            }
         }
+        return rate;
     }
 
     private void measureRecovery(int events) throws IOException, InterruptedException {
@@ -140,6 +163,7 @@ public final class SqliteStoreBenchmark {
             try {
                 List<String> flags = new ArrayList<>(BenchCluster.JVM_FLAGS);
                 flags.add("-Dmuster.persistence.sqlite.synchronous=" + subject.toUpperCase(Locale.ROOT));
+                flags.add("-Dmuster.accepted-risks=unflushed-writes");
                 NamedValues params = BenchStore.sqlite(group.directory).with("use", workload);
                 for (int index = 0; index < nodes; index++) {
                     group.children.add(
@@ -149,6 +173,18 @@ public final class SqliteStoreBenchmark {
             } catch (IOException | InterruptedException | RuntimeException failed) {
                 group.close();
                 throw failed;
+            }
+        }
+
+        /**
+         * Returns the transaction counter in the header of the WAL index (https://sqlite.org/walformat.html). With
+         * {@code FULL}, each transaction is one flush. The few flushes of checkpoints are not counted.
+         */
+        int countCommits() throws IOException {
+            try (InputStream index = Files.newInputStream(directory.resolve("journal.db-shm"))) {
+                return ByteBuffer.wrap(index.readNBytes(12))
+                        .order(ByteOrder.nativeOrder())
+                        .getInt(8);
             }
         }
 

@@ -72,7 +72,7 @@ public final class ViewBenchmark {
             throws IOException, InterruptedException {
         Path directory = Files.createTempDirectory("muster-bench");
         try {
-            sheet.addNote("SQLite: synchronous = NORMAL");
+            sheet.addNote("SQLite: synchronous = FULL");
             Supplier<NamedValues> emptyStores =
                     () -> BenchStore.sqlite(directory.resolve(UUID.randomUUID().toString()));
             new ViewBenchmark(options, sheet, "sqlite", emptyStores).measure(modes);
