@@ -1,12 +1,15 @@
 # Runs three nodes of the cluster "shop". Replace the name, the image and the PostgreSQL URL and user.
-# See docs/operations/deployment.md for the remaining steps.
+# Run schema/job.yaml first. See docs/operations/deployment.md for the remaining steps.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: shop
 spec:
   replicas: 3
-  # An update starts a new pod and waits until it is ready before it stops an old one.
+  # Covers the startup probe plus MUSTER_JOIN_TIMEOUT. With the default, kubectl rollout status would give up earlier.
+  progressDeadlineSeconds: 900
+  # An update starts a new pod and waits until it is ready before it stops an old one. It does not wait for the old one
+  # to exit, so all old pods may still be leaving when the last new one starts.
   strategy:
     type: RollingUpdate
     rollingUpdate:
@@ -34,7 +37,18 @@ spec:
         fsGroup: 10001
         seccompProfile:
           type: RuntimeDefault
+      # Replaces the pods of a lost machine after 30 s instead of 300 s.
+      tolerations:
+        - key: node.kubernetes.io/not-ready
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 30
+        - key: node.kubernetes.io/unreachable
+          operator: Exists
+          effect: NoExecute
+          tolerationSeconds: 30
       # Spread the pods, because losing a machine or a zone with two of the three nodes also stops the third.
+      # A drain can put two pods on one machine; see patches/three-machines.yaml.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -79,7 +93,10 @@ spec:
             - name: MUSTER_STORE
               value: postgresql
             - name: MUSTER_PERSISTENCE_POSTGRESQL_URL
-              value: jdbc:postgresql://postgresql:5432/shop
+              value: jdbc:postgresql://postgresql:5432/shop?sslmode=verify-full&sslrootcert=/etc/muster/postgresql/ca.crt
+            # Otherwise, a wrong URL would start an empty second cluster. schema/job.yaml creates the tables.
+            - name: MUSTER_PERSISTENCE_POSTGRESQL_CREATE_SCHEMA
+              value: "off"
             - name: MUSTER_PERSISTENCE_POSTGRESQL_USER
               value: shop
             - name: MUSTER_PERSISTENCE_POSTGRESQL_PASSWORD
@@ -177,6 +194,9 @@ spec:
             - name: web
               mountPath: /etc/muster/web
               readOnly: true
+            - name: postgresql
+              mountPath: /etc/muster/postgresql
+              readOnly: true
             - name: tmp
               mountPath: /tmp
             - name: locks
@@ -192,6 +212,12 @@ spec:
           secret:
             secretName: shop-web
             defaultMode: 288
+        - name: postgresql
+          secret:
+            secretName: shop-postgresql
+            items:
+              - key: ca.crt
+                path: ca.crt
         - name: tmp
           emptyDir:
             sizeLimit: 256Mi

@@ -21,3 +21,12 @@ spec:
               $patch: delete
             - name: MUSTER_PERSISTENCE_POSTGRESQL_PASSWORD
               $patch: delete
+            - name: MUSTER_PERSISTENCE_POSTGRESQL_CREATE_SCHEMA
+              $patch: delete
+          volumeMounts:
+            - name: postgresql
+              mountPath: /etc/muster/postgresql
+              $patch: delete
+      volumes:
+        - name: postgresql
+          $patch: delete

@@ -15,6 +15,9 @@ spec:
               value: "8080"
             - name: MANAGEMENT_SERVER_PORT
               value: "8081"
+            # Serves /readyz on the application's port.
+            - name: MANAGEMENT_ENDPOINT_HEALTH_PROBES_ADD_ADDITIONAL_PATHS
+              value: "true"
             # Keeps the pods in the service during a store outage.
             - name: SPRING_MUSTER_READINESS_EXCLUDE
               value: journal-writable
@@ -35,7 +38,8 @@ spec:
             httpGet:
               path: /actuator/health/liveness
               port: management
+          # The management port can answer while the application's server is stuck.
           readinessProbe:
             httpGet:
-              path: /actuator/health/readiness
-              port: management
+              path: /readyz
+              port: web

@@ -171,6 +171,41 @@ class KubernetesTest {
     }
 
     @Test
+    void only_the_schema_step_creates_tables_and_it_uses_the_image_and_the_database_of_the_nodes() throws IOException {
+        Container step = Manifests.schemaPod().getContainers().get(0);
+
+        assertThat(environment).containsEntry("MUSTER_PERSISTENCE_POSTGRESQL_CREATE_SCHEMA", "off");
+        assertThat(environment.get("MUSTER_PERSISTENCE_POSTGRESQL_URL")).contains("sslmode=verify-full");
+        assertThat(step.getImage()).isEqualTo(container.getImage());
+        assertThat(container.getEnv()).containsAll(step.getEnv());
+        assertThat(container.getVolumeMounts()).containsAll(step.getVolumeMounts());
+        assertThat(manifests.pod().getVolumes())
+                .containsAll(Manifests.schemaPod().getVolumes());
+    }
+
+    @Test
+    void the_pods_of_a_lost_machine_are_replaced_after_thirty_seconds() {
+        assertThat(manifests.pod().getTolerations())
+                .extracting(toleration -> toleration.getKey() + " " + toleration.getTolerationSeconds())
+                .containsExactly("node.kubernetes.io/not-ready 30", "node.kubernetes.io/unreachable 30");
+    }
+
+    @Test
+    void a_patch_keeps_the_pods_on_three_machines() throws IOException {
+        assertThat(patched("three-machines").pod().getTopologySpreadConstraints())
+                .extracting(spread -> spread.getWhenUnsatisfiable() + " " + spread.getMinDomains())
+                .containsExactly("DoNotSchedule 3", "ScheduleAnyway null");
+    }
+
+    @Test
+    void a_rollout_outlasts_the_startup_probe_of_a_spring_boot_service() throws IOException {
+        Probe startup = patched("spring-boot").container().getStartupProbe();
+
+        assertThat(deployment.getProgressDeadlineSeconds())
+                .isGreaterThan(startup.getPeriodSeconds() * startup.getFailureThreshold());
+    }
+
+    @Test
     void the_cassandra_patch_replaces_postgresql_and_keeps_the_jvm_options() throws IOException {
         Map<String, String> variables = patched("cassandra").environment("10.1.2.3", "secret");
 
@@ -193,18 +228,16 @@ class KubernetesTest {
     }
 
     @Test
-    void a_spring_boot_service_is_probed_at_its_management_port_without_a_node_web_server() throws IOException {
+    void a_spring_boot_service_is_probed_at_both_of_its_ports_without_a_node_web_server() throws IOException {
         Manifests boot = patched("spring-boot");
         Map<String, String> variables = boot.environment("10.1.2.3", "secret");
 
         assertThat(probes(boot.container()))
                 .extracting(probe -> boot.port(probe.getHttpGet().getPort())
                         + probe.getHttpGet().getPath())
-                .containsExactly(
-                        "8081/actuator/health/liveness",
-                        "8081/actuator/health/liveness",
-                        "8081/actuator/health/readiness");
+                .containsExactly("8081/actuator/health/liveness", "8081/actuator/health/liveness", "8080/readyz");
         assertThat(variables)
+                .containsEntry("MANAGEMENT_ENDPOINT_HEALTH_PROBES_ADD_ADDITIONAL_PATHS", "true")
                 .containsEntry("MANAGEMENT_SERVER_PORT", "8081")
                 .containsEntry("SERVER_PORT", String.valueOf(targetOf(service("shop"))));
         assertThat(TestSettingsReader.read(variables).web().port()).isEqualTo(-1);

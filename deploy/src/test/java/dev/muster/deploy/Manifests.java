@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.IntOrString;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,6 +44,7 @@ record Manifests(List<HasMetadata> resources) {
     private static final Map<String, Class<? extends HasMetadata>> KINDS = Map.of(
             "apps/v1 Deployment", Deployment.class,
             "policy/v1 PodDisruptionBudget", PodDisruptionBudget.class,
+            "batch/v1 Job", Job.class,
             "v1 Service", Service.class);
     private static final Pattern REFERENCE = Pattern.compile("\\$\\((\\w+)\\)");
 
@@ -88,7 +90,7 @@ record Manifests(List<HasMetadata> resources) {
         return resource;
     }
 
-    /** Returns the Deployment after a strategic merge patch. Only lists that are merged by name are supported. */
+    /** Returns the Deployment after a strategic merge patch. Only lists that are merged by name or topology key are supported. */
     Manifests patched(Path patch) throws IOException {
         JsonNode base = YAML.readTree(YAML.writeValueAsString(deployment()));
         return new Manifests(List.of(resource(merged(base, YAML.readTree(Files.readString(patch))))));
@@ -101,7 +103,8 @@ record Manifests(List<HasMetadata> resources) {
         }
         if (base instanceof ArrayNode list) {
             for (JsonNode entry : patch) {
-                Predicate<JsonNode> isMeant = other -> other.path("name").equals(entry.path("name"));
+                String key = entry.has("topologyKey") ? "topologyKey" : "name";
+                Predicate<JsonNode> isMeant = other -> other.path(key).equals(entry.path(key));
                 Optional<JsonNode> meant = list.valueStream().filter(isMeant).findFirst();
                 if (entry.path("$patch").asString("").equals("delete")) {
                     list.removeIf(meant.orElseThrow()::equals);
@@ -116,6 +119,13 @@ record Manifests(List<HasMetadata> resources) {
 
     <T> List<T> all(Class<T> kind) {
         return resources.stream().filter(kind::isInstance).map(kind::cast).toList();
+    }
+
+    /** Returns the pod of the schema step, which is applied separately. */
+    static PodSpec schemaPod() throws IOException {
+        Job job =
+                (Job) parse(Files.readString(FOLDER.resolve("schema/job.yaml"))).get(0);
+        return job.getSpec().getTemplate().getSpec();
     }
 
     Deployment deployment() {

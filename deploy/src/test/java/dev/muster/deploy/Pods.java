@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.VolumeMount;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -81,6 +82,25 @@ final class Pods implements AutoCloseable {
         return pod;
     }
 
+    /** Runs the schema step to its end. */
+    void applySchema() throws IOException, InterruptedException {
+        ProcessBuilder command = new ProcessBuilder(Manifests.schemaPod().getContainers().get(0).getCommand().stream()
+                        .map(word -> word.replace("java -cp /shop.jar", "\"$JAVA_HOME/bin/java\""))
+                        .toList())
+                .redirectErrorStream(true);
+        command.environment().clear();
+        command.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        command.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+        manifests.environment("", SECRET).forEach((name, value) -> {
+            if (name.contains("POSTGRESQL")) {
+                command.environment().put(name, here(value, ""));
+            }
+        });
+        Process step = command.start();
+        String output = new String(step.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(step.waitFor()).as(output).isZero();
+    }
+
     /** Sends SIGTERM, waits for the process to exit, and returns its exit code. */
     int delete(Pod pod) throws IOException, InterruptedException {
         pod.process().destroy();
@@ -106,6 +126,7 @@ final class Pods implements AutoCloseable {
         return freePorts
                 .getOrDefault(value, value)
                 .replace("0.0.0.0", address)
+                .replace("sslrootcert=/etc/muster", "sslrootcert=" + folder)
                 .replace(store.manifestAddress(), store.address());
     }
 }

@@ -59,8 +59,12 @@ class RollingUpdateIT {
             server.execute("CREATE ROLE shop LOGIN PASSWORD '" + Pods.SECRET + "'");
             server.execute("CREATE DATABASE shop OWNER shop");
 
-            replaceAllPods(
-                    manifests, folder, new Pods.Store("postgresql:5432", "127.0.0.1:" + server.port(), List.of()));
+            Pods.Store store = new Pods.Store("postgresql:5432", "127.0.0.1:" + server.port(), List.of());
+            try (Pods pods = new Pods(manifests, folder, store)) {
+                Files.copy(server.enableTls(), pods.volume("postgresql").resolve("ca.crt"));
+                pods.applySchema();
+            }
+            replaceAllPods(manifests, folder, store);
         }
     }
 

@@ -33,6 +33,30 @@ class SystemdTest {
     }
 
     @Test
+    void systemd_accepts_the_schema_step() throws Exception {
+        assumeTrue(Files.isExecutable(ANALYZE), ANALYZE + " is not installed (Debian package systemd)");
+        String unit = Files.readString(Path.of("systemd", "shop-schema@.service"))
+                .replace("/usr/bin/java", System.getProperty("java.home") + "/bin/java");
+
+        assertThat(complaints(unit)).doesNotContain("shop.service");
+    }
+
+    @Test
+    void the_pause_grows_with_each_failed_start_in_a_row() throws Exception {
+        String script = Files.readString(Path.of("systemd", "shop.service"))
+                .replaceFirst("(?s).*ExecStopPost=/bin/sh -c '([^']*)'.*", "$1")
+                .replace("$$", "$")
+                .replace("/run/shop", folder.toString())
+                .replace("sleep", "echo");
+        String exits = "for EXIT_STATUS in 2 2 4 1 2 2 2 2 2 2 2 2 143; do " + script + "; done";
+
+        Process shell = new ProcessBuilder("/bin/sh", "-c", exits).start();
+
+        assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines())
+                .containsExactly("10", "20", "10", "20", "30", "40", "50", "60", "70", "80", "80");
+    }
+
+    @Test
     void a_node_accepts_the_variables_and_discovers_the_others_through_the_store() throws Exception {
         NodeSettings.Network network = readSettings().network();
 
