@@ -9,9 +9,11 @@ import java.util.Collections;
 import java.util.Date;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -103,6 +105,28 @@ class RestartedStateTest {
         kit.ask(new Listing.Change());
 
         assertThat(((Lists) kit.state()).ranks()).containsExactly("a", "b");
+    }
+
+    static final class Seats extends DurableEntity<Seats, Map<String, Long>> {
+        record Take(String seat) implements Request<Seats, List<String>> {}
+
+        Seats() {
+            super(new TreeMap<>());
+            on(Take.class, take -> {
+                state().put(take.seat(), 1L);
+                return save(state()).thenReply(saved -> List.copyOf(saved.keySet()));
+            });
+        }
+    }
+
+    @Test
+    void a_state_that_is_a_sorted_map_still_sorts_after_a_restart() {
+        EntityKit<Seats> kit = EntityKit.of(Seats::new, "a");
+
+        kit.ask(new Seats.Take("b"));
+        kit.restart();
+
+        assertThat(kit.ask(new Seats.Take("a")).reply()).containsExactly("a", "b");
     }
 
     @Test

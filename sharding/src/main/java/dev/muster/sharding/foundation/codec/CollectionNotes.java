@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import dev.muster.sharding.foundation.schema.ReadabilityChecker;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -32,11 +34,37 @@ import org.jspecify.annotations.Nullable;
  * "@voters#u=": null    a Collection of unique elements
  * "@byTeam#-s=": null   an ordinary list, map or optional, all of whose values are sorted
  * </pre>
+ *
+ * <p>A state that is itself a collection has no place for a note. It gets a CBOR tag instead, which every version skips
+ * too. The four bytes of the tag are an {@code M} and up to three letters.
  */
-final class CollectionNotes {
+public final class CollectionNotes {
     static final char SEPARATOR = '#';
 
+    private static final byte LONG_TAG = (byte) 0xDA;
+    private static final int TAG_BYTES = 5;
+
     private CollectionNotes() {}
+
+    /** Adds the tag to the encoding of a state, if it needs one. */
+    public static EncodedValue tag(EncodedValue encoded, Object state, JavaType type) {
+        String letters = state instanceof Record || !appliesTo(type) ? "" : describe(state, type);
+        if (letters.isEmpty()) {
+            return encoded;
+        }
+        byte[] tag = ("M" + letters + "--").getBytes(StandardCharsets.US_ASCII);
+        ByteBuffer tagged = ByteBuffer.allocate(TAG_BYTES + encoded.cbor().size());
+        tagged.put(LONG_TAG).put(tag, 0, TAG_BYTES - 1).put(encoded.cbor().bytes());
+        return new EncodedValue(encoded.name(), new Cbor(tagged.array()));
+    }
+
+    static @Nullable Object restoreTagged(@Nullable Object value, JavaType type, byte[] encoded) {
+        if (encoded.length <= TAG_BYTES || encoded[0] != LONG_TAG) {
+            return value;
+        }
+        String tag = new String(encoded, 1, TAG_BYTES - 1, StandardCharsets.US_ASCII);
+        return tag.matches("M[-seu]+") ? restore(value, type, tag.substring(1)) : value; // Or it is a WriterHeader.
+    }
 
     /** Returns whether a type leaves the behavior of a collection open, at any level of nesting. */
     static boolean appliesTo(@Nullable JavaType type) {

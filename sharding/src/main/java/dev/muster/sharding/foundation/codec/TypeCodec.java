@@ -497,7 +497,7 @@ public final class TypeCodec {
 
     private @Nullable Object decode(ObjectReader objectReader, Cbor encoded) {
         try {
-            return objectReader.readValue(encoded.bytes());
+            return CollectionNotes.restoreTagged(objectReader.readValue(encoded.bytes()), type, encoded.bytes());
         } catch (IOException failure) {
             throw new UnserializableMessage(description + " cannot be decoded: " + messageOf(failure), failure);
         }

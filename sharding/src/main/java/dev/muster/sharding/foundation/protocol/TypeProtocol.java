@@ -7,6 +7,7 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.codec.CanonicalEncoding;
 import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.sharding.foundation.codec.CollectionNotes;
 import dev.muster.sharding.foundation.codec.Component;
 import dev.muster.sharding.foundation.codec.DeclaredConversions;
 import dev.muster.sharding.foundation.codec.Decoded;
@@ -62,8 +63,8 @@ public final class TypeProtocol {
     private final Map<Class<?>, JavaType> eventsWithOptionals = new HashMap<>();
     private boolean hasMutableState;
 
-    /** The type of the state, if it can contain an {@code Optional}. */
-    private @Nullable JavaType stateWithOptionals;
+    private boolean hasOptionalInState;
+    private @Nullable JavaType stateType;
 
     private final VersionedCodec events;
     private final VersionedCodec states;
@@ -617,7 +618,7 @@ public final class TypeProtocol {
     }
 
     private @Nullable String findNullOptional(Object state) {
-        return stateWithOptionals == null ? null : NullOptionals.find(state, stateWithOptionals);
+        return hasOptionalInState && stateType != null ? NullOptionals.find(state, stateType) : null;
     }
 
     /** Encodes the state of an event-sourced entity, or throws if it would not be read back exactly. */
@@ -627,7 +628,7 @@ public final class TypeProtocol {
 
     public EncodedValue encodeState(Object value) {
         if (process == null) {
-            return states.encodeCurrent(name, value);
+            return tag(states.encodeCurrent(name, value), value);
         }
         process.requireReadable(value);
         return states.encodeCurrent(name, value, TypeCodec::encodeReadable);
@@ -635,7 +636,11 @@ public final class TypeProtocol {
 
     /** Encodes a state only to show, measure or compare it, so it need not be read back whole. */
     public EncodedValue encodeStateUnchecked(Object value) {
-        return states.encodeCurrent(name, value, TypeCodec::encodeReadable);
+        return tag(states.encodeCurrent(name, value, TypeCodec::encodeReadable), value);
+    }
+
+    private EncodedValue tag(EncodedValue encoded, Object state) {
+        return stateType == null ? encoded : CollectionNotes.tag(encoded, state, stateType);
     }
 
     /** Returns whether the upcast of a downcast event, or of the state of a durable entity, gives the original back. */
@@ -739,7 +744,8 @@ public final class TypeProtocol {
         states.addCurrent(name, type);
         hasMutableState = !SchemaDescriber.isDeeplyImmutable(type);
         numberedLines.add(withVersion(name + " state", type) + " " + describer.describe(type, "the state of " + name));
-        stateWithOptionals = NullOptionals.canOccurIn(type) ? type : null;
+        hasOptionalInState = NullOptionals.canOccurIn(type);
+        stateType = type;
     }
 
     private static JavaType resolveStateType(Class<?> baseClass, Class<?> entityClass) {
