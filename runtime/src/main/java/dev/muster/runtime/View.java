@@ -1,6 +1,7 @@
 package dev.muster.runtime;
 
 import dev.muster.runtime.view.NamedField;
+import dev.muster.runtime.view.ViewAccess;
 import dev.muster.runtime.view.ViewDefinition;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
@@ -118,6 +119,25 @@ public final class View<R> {
     @SuppressWarnings("varargs") // The array is only read.
     public final View<R> index(Field<R, ?>... fields) {
         return new View<>(definition.withIndex(List.of(fields)));
+    }
+
+    /**
+     * Returns a view whose queries get only the rows in which a field equals an entry of their {@linkplain
+     * ViewQuery#withContext context}, such as the tenant. A query without that entry is refused. The field must come first
+     * in the indexes, as if each query began with {@code where(field).is(...)}.
+     *
+     * <p>A node refuses a view of an entity type that has {@code checkRequests}, unless it is restricted in this way or
+     * {@linkplain #unrestricted() unrestricted}.
+     *
+     * @throws IllegalArgumentException if the key is not valid, or the field is a lambda
+     */
+    public View<R> restrictedTo(Field<R, String> field, String contextKey) {
+        return new View<>(definition.withAccess(ViewAccess.restrictedTo(definition, field, contextKey)));
+    }
+
+    /** Returns a view whose rows every query may read, whatever the check of its entity type would decide. */
+    public View<R> unrestricted() {
+        return new View<>(definition.withAccess(ViewAccess.unrestricted()));
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.muster.runtime;
 
 import dev.muster.sharding.LivePublisher;
+import dev.muster.sharding.RequestContext;
 import java.util.Collection;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +83,13 @@ public interface ViewQuery<R> {
      * {@link dev.muster.sharding.EntityFailed}.
      */
     ViewQuery<R> including(String entityId);
+
+    /**
+     * Sets the caller's context, which selects the rows of a {@linkplain View#restrictedTo restricted} view. By default, a
+     * query has the context of the handler that runs it, or none. If it lacks the view's entry, {@link #page},
+     * {@link #count} and {@link #watch} throw {@link dev.muster.sharding.RequestRejected} with the code {@code forbidden}.
+     */
+    ViewQuery<R> withContext(RequestContext context);
 
     /** Returns the first rows, at most {@code size} of them, which is between 1 and {@link #MAX_PAGE_SIZE}. */
     CompletionStage<ViewPage<R>> page(int size);

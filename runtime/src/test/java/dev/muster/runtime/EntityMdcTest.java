@@ -57,9 +57,9 @@ class EntityMdcTest {
             logback.start();
             listen();
             say(node, "third", "three");
-            RequestContext.of("user", "ann")
-                    .with("tenant", "acme")
-                    .call(() -> node.entity(Talker.class, "third").await(new Talker.Say("signed in")));
+            node.entity(Talker.class, "third")
+                    .withContext(RequestContext.of("user", "ann").with("tenant", "acme"))
+                    .await(new Talker.Say("signed in"));
             say(node, "third", "signed out");
             for (int task = 0; task < 200; task++) {
                 String text = "nobody " + task;

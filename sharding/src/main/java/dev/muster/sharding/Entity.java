@@ -178,6 +178,7 @@ public abstract class Entity<E extends Entity<E>> {
 
     /**
      * Registers a check that runs before the handler of every ask, tell, watched query and incoming outbox message, and
+     * as a {@link FeedRequest} for each feed of the entity's events. It
      * refuses the request by throwing {@link RequestRejected}. Call this in the constructor.
      *
      * <pre>{@code

@@ -62,8 +62,7 @@ public final class EntityKit<E extends Entity<E>> {
 
     /**
      * Sends a request, runs its handler and applies the effect before returning. Queued responses and pipe results are
-     * processed before and after the request. It carries the {@linkplain RequestContext#current() current context}, so
-     * write {@code context.call(() -> kit.ask(request))} to give it one.
+     * processed before and after the request.
      *
      * @return the reply or rejection, and the events that the request wrote
      * @throws EntityFailed if the handler throws; as on a node, the entity has restarted from its stored state by then
@@ -75,6 +74,16 @@ public final class EntityKit<E extends Entity<E>> {
         Outcome<R> outcome = new Outcome<>();
         outcome.addEvents(host.ask(request, outcome::complete));
         return outcome;
+    }
+
+    /** Like {@link #ask(Request)}, for a request with a context. */
+    public <R> Outcome<R> ask(RequestContext context, Request<E, R> request) {
+        return context.runAsCurrent(() -> ask(request));
+    }
+
+    /** Like {@link #askOnce(String, Request)}, for a request with a context. */
+    public <R> Outcome<R> askOnce(RequestContext context, String key, Request<E, R> request) {
+        return context.runAsCurrent(() -> askOnce(key, request));
     }
 
     /**

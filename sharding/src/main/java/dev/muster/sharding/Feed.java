@@ -29,6 +29,15 @@ public interface Feed<T> extends LivePublisher<Update<T>> {
     }
 
     /**
+     * Returns this feed for another caller. The entity's {@linkplain Entity#checkRequests check} sees the context, and a
+     * subscription fails with {@link RequestRejected} as soon as it is refused. By default, a feed has the context of the
+     * handler that has created it, or none. A topic has no check, so the context has no effect on it.
+     */
+    default Feed<T> withContext(RequestContext context) {
+        return this;
+    }
+
+    /**
      * Returns the same events, each with the request context that was {@linkplain
      * EventSourcedEntity#storeContextWithEvents stored with it}. Call this before {@link #after}.
      *

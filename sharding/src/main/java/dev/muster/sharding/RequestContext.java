@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * String user = RequestContext.current().get("user").orElse("unknown");
  * }</pre>
  *
- * <p>A request carries the context of its {@linkplain EntityRef#withContext reference}, or else the {@linkplain
- * #current current context} of the thread that sends it. While a handler runs, the context of its request is current.
+ * <p>A request carries the context of its {@linkplain EntityRef#withContext reference}. Inside a handler or a step, a
+ * reference without one takes the {@linkplain #current current context}, which is that of the request being handled.
  * It therefore passes on to the asks, tells, pipes, outbox messages, one-time timers and one-time reminders that the
  * handler starts. A workflow keeps the context of the request that started it.
  *
@@ -47,13 +47,15 @@ public final class RequestContext {
 
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final String INCIDENTAL_KEYS = "muster.incidental";
+    private static final String NOT_FOR_THREADS =
+            "a request context cannot be set for a thread, which also runs the callbacks of other users; pass it to"
+                    + " withContext(...) on each reference, feed or view query";
     private static final RequestContext EMPTY = new RequestContext(new TreeMap<>());
 
     private final SortedMap<String, String> entries;
 
-    /** Ends the time for which a context is current. It must be closed by the thread that opened it. */
+    /** The result type of {@link #makeCurrent}. */
     public interface Scope extends AutoCloseable {
-        /** Makes the previous context current again. */
         @Override
         void close();
     }
@@ -90,13 +92,20 @@ public final class RequestContext {
     }
 
     /**
-     * Returns the context of the code that the calling thread is running. That is the request's in a handler, in its
-     * {@code thenReply} and {@code thenRun} functions and in {@code pipeBlocking}, and the workflow's in a step or a
-     * call. A callback on one of Muster's stages has the context in which it was attached. It is empty in {@code apply}
-     * and in {@code onActivate}.
+     * Returns the context of the handler or step that the calling thread is running. That is the request's in a handler, in
+     * its {@code thenReply} and {@code thenRun} functions, in {@code pipeBlocking} and in the callbacks that it attaches to
+     * Muster's stages, and the workflow's in a step or a call. It is empty in {@code apply}, in {@code onActivate} and
+     * outside Muster.
+     *
+     * @throws IllegalStateException if the thread is serving a signed-in user's web request, whose context must come from
+     *     a reference
      */
     public static RequestContext current() {
-        return CurrentContext.get() instanceof RequestContext context ? context : EMPTY;
+        Object current = CurrentContext.get();
+        if (current instanceof CurrentContext.Unavailable unavailable) {
+            throw new IllegalStateException(unavailable.reason());
+        }
+        return current instanceof RequestContext context ? context : EMPTY;
     }
 
     /**
@@ -164,26 +173,37 @@ public final class RequestContext {
         return this == EMPTY;
     }
 
-    /** Runs code on the calling thread with this context as the current one, and returns its result. */
-    public <T extends @Nullable Object> T call(Supplier<T> code) {
-        RequestContext previous = replaceCurrent(this);
+    /** Runs a handler, a step or other code of Muster's with this context as the current one, and returns its result. */
+    @Internal
+    public <T extends @Nullable Object> T runAsCurrent(Supplier<T> code) {
+        Object previous = CurrentContext.replace(isEmpty() ? null : this);
         try {
             return code.get();
         } finally {
-            replaceCurrent(previous); // This also ends any scope that the code has left open.
+            CurrentContext.replace(previous);
         }
     }
 
-    private static RequestContext replaceCurrent(RequestContext next) {
-        return CurrentContext.replace(next.isEmpty() ? null : next) instanceof RequestContext previous
-                ? previous
-                : EMPTY;
+    /**
+     * Always throws, because a thread also runs the callbacks of other users.
+     *
+     * @deprecated Send through a reference from {@link EntityRef#withContext}.
+     */
+    @Deprecated
+    @SuppressWarnings("DoNotCallSuggester") // The exception gives the remedy.
+    public <T extends @Nullable Object> T call(Supplier<T> code) {
+        throw new UnsupportedOperationException(NOT_FOR_THREADS);
     }
 
-    /** Makes this the current context of the calling thread until the result is closed, as a servlet filter would. */
+    /**
+     * Always throws, like {@link #call}.
+     *
+     * @deprecated Send through a reference from {@link EntityRef#withContext}.
+     */
+    @Deprecated
+    @SuppressWarnings("DoNotCallSuggester") // The exception gives the remedy.
     public Scope makeCurrent() {
-        RequestContext previous = replaceCurrent(this);
-        return () -> replaceCurrent(previous);
+        throw new UnsupportedOperationException(NOT_FOR_THREADS);
     }
 
     /** Checks the form of a key, and returns it. */

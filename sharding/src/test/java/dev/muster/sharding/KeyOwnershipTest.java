@@ -375,11 +375,11 @@ class KeyOwnershipTest {
     @Test
     void the_kit_compares_contents_and_callers() {
         EntityKit<Campaign> kit = EntityKit.of(Campaign::new, "spring");
-        ANN.call(() -> kit.askOnce("k", buy(500)));
+        kit.askOnce(ANN, "k", buy(500));
 
-        assertRefused(() -> BOB.call(() -> kit.askOnce("k", buy(500))).reply());
-        assertRefused(() -> ANN.call(() -> kit.askOnce("k", buy(900))).reply());
-        assertThat(ANN.call(() -> kit.askOnce("k", buy(500))).reply()).isEqualTo(1);
+        assertRefused(() -> kit.askOnce(BOB, "k", buy(500)).reply());
+        assertRefused(() -> kit.askOnce(ANN, "k", buy(900)).reply());
+        assertThat(kit.askOnce(ANN, "k", buy(500)).reply()).isEqualTo(1);
     }
 
     @Test

@@ -5,6 +5,7 @@ import dev.muster.runtime.ViewPage;
 import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.ViewStatus;
 import dev.muster.sharding.LivePublisher;
+import dev.muster.sharding.RequestContext;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -46,6 +47,11 @@ record DeferredViewQuery<R>(String viewName, Supplier<ViewQuery<R>> target) impl
     @Override
     public ViewQuery<R> including(String entityId) {
         return then(query -> query.including(entityId));
+    }
+
+    @Override
+    public ViewQuery<R> withContext(RequestContext context) {
+        return then(query -> query.withContext(context));
     }
 
     @Override

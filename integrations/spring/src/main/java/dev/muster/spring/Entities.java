@@ -16,6 +16,9 @@ import dev.muster.sharding.EntityRef;
  * }
  * }</pre>
  *
+ * <p>As a parameter of a controller's method, it returns references that carry the {@linkplain RequestContextResolver
+ * context of the signed-in user}.
+ *
  * <p>The application fails to start if its node does not host the type. Entities may inject this interface too, but
  * must not call it from their constructors.
  *

@@ -13,9 +13,8 @@ import java.security.Principal;
  * }
  * }</pre>
  *
- * <p>Calls to the node's HTTP API then carry the context. In Spring MVC, it is also the {@linkplain
- * RequestContext#current() current context} while a controller runs. A WebFlux controller passes it on itself, with
- * {@code ref.withContext(resolver.contextOf(principal))}. An anonymous caller has the empty context.
+ * <p>Calls to the node's HTTP API then carry the context, and so do the {@link Entities}, the view queries and the
+ * {@link RequestContext} that a controller declares as parameters of its method. An anonymous caller has the empty context.
  */
 @FunctionalInterface
 public interface RequestContextResolver {

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 public final class CurrentContext {
     private static final ThreadLocal<@Nullable Object> CURRENT = new ThreadLocal<>();
 
+    /** Marks a thread that works for a user whose context it must not supply, so that no request leaves without it. */
+    public record Unavailable(String reason) {}
+
     private CurrentContext() {}
 
     public static @Nullable Object get() {

@@ -4,6 +4,7 @@ import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.LivePublisher;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.foundation.subscription.PositionedFeed;
 import java.util.Objects;
@@ -39,6 +40,11 @@ public class GuardedFeed<T> implements PositionedFeed<T> {
         String subject = start == null ? "the feed" : "the feed after " + start;
         new GuardedPublisher<>(run, source, subject, start == null ? target : target.after(start))
                 .subscribe(subscriber);
+    }
+
+    @Override
+    public Feed<T> withContext(RequestContext context) {
+        return new GuardedFeed<>(run, source, target.withContext(context), start);
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.muster.runtime.ViewPage;
 import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.ViewStatus;
 import dev.muster.sharding.LivePublisher;
+import dev.muster.sharding.RequestContext;
 import java.util.Collection;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
@@ -43,6 +44,11 @@ public record GuardedViewQuery<R>(SeedRun run, String label, ViewQuery<R> target
     @Override
     public ViewQuery<R> including(String entityId) {
         return guard(target.including(entityId));
+    }
+
+    @Override
+    public ViewQuery<R> withContext(RequestContext context) {
+        return guard(target.withContext(context));
     }
 
     @Override

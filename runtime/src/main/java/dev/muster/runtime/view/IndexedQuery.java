@@ -5,6 +5,7 @@ import dev.muster.runtime.ViewPage;
 import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.ViewStatus;
 import dev.muster.sharding.LivePublisher;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.bridge.CommittedStates;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param filters by the name of the field
  * @param token empty for the first page
+ * @param context null for that of the handler that runs the query
  */
 record IndexedQuery<R>(
         LocalView<R> view,
@@ -28,12 +30,13 @@ record IndexedQuery<R>(
         List<String> sortFields,
         boolean isDescending,
         String token,
-        List<String> includedIds)
+        List<String> includedIds,
+        @Nullable RequestContext context)
         implements ViewQuery<R> {
     private static final int MAX_INCLUDED_ENTITIES = 100;
 
     static <R> IndexedQuery<R> all(LocalView<R> view) {
-        return new IndexedQuery<>(view, Map.of(), List.of(), false, "", List.of());
+        return new IndexedQuery<>(view, Map.of(), List.of(), false, "", List.of(), null);
     }
 
     @Override
@@ -57,13 +60,19 @@ record IndexedQuery<R>(
                     + " field to the row that holds the negated number");
         }
         return new IndexedQuery<>(
-                view, filters, append(sortFields, resolve(field).name()), descending, token, includedIds);
+                view, filters, append(sortFields, resolve(field).name()), descending, token, includedIds, context);
     }
 
     @Override
     public ViewQuery<R> after(@Nullable String newToken) {
         return new IndexedQuery<>(
-                view, filters, sortFields, isDescending, Objects.requireNonNullElse(newToken, ""), includedIds);
+                view,
+                filters,
+                sortFields,
+                isDescending,
+                Objects.requireNonNullElse(newToken, ""),
+                includedIds,
+                context);
     }
 
     @Override
@@ -74,7 +83,14 @@ record IndexedQuery<R>(
         if (includedIds.size() == MAX_INCLUDED_ENTITIES) {
             throw new IllegalArgumentException("a query must include at most " + MAX_INCLUDED_ENTITIES + " entities");
         }
-        return new IndexedQuery<>(view, filters, sortFields, isDescending, token, append(includedIds, entityId));
+        return new IndexedQuery<>(
+                view, filters, sortFields, isDescending, token, append(includedIds, entityId), context);
+    }
+
+    @Override
+    public ViewQuery<R> withContext(RequestContext newContext) {
+        Objects.requireNonNull(newContext, "the context must not be null");
+        return new IndexedQuery<>(view, filters, sortFields, isDescending, token, includedIds, newContext);
     }
 
     @Override
@@ -104,7 +120,14 @@ record IndexedQuery<R>(
     }
 
     private QueryPlan plan() {
-        return QueryPlanner.plan(view.definition(), filters, sortFields, isDescending, token);
+        ViewAccess<R> access = view.definition().access();
+        Map<String, FieldFilter> allowed = access == null
+                ? filters
+                : access.narrow(
+                        view.definition().name(),
+                        filters,
+                        () -> Objects.requireNonNullElseGet(context, RequestContext::current));
+        return QueryPlanner.plan(view.definition(), allowed, sortFields, isDescending, token);
     }
 
     private RowField<R> resolve(View.Field<R, ?> field) {
@@ -114,7 +137,7 @@ record IndexedQuery<R>(
     private ViewQuery<R> narrow(String field, UnaryOperator<FieldFilter> condition) {
         Map<String, FieldFilter> narrowed = new LinkedHashMap<>(filters);
         narrowed.put(field, condition.apply(filters.getOrDefault(field, FieldFilter.ANY)));
-        return new IndexedQuery<>(view, narrowed, sortFields, isDescending, token, includedIds);
+        return new IndexedQuery<>(view, narrowed, sortFields, isDescending, token, includedIds, context);
     }
 
     private static List<String> append(List<String> list, String element) {

@@ -26,18 +26,23 @@ public record TableName(String view, String fingerprint, String entityType, Stri
     /**
      * Returns the name of a view's table.
      *
-     * @throws IllegalArgumentException if the view's entity type is not among the hosted ones
+     * @throws IllegalArgumentException if the view's entity type is not among the hosted ones, or has a check that the view would bypass
      */
     static TableName of(ViewDefinition<?> view, List<EntityType<?>> hosted, ProtocolTable protocols) {
-        String type = hosted.stream()
+        EntityType<?> entityType = hosted.stream()
                 .filter(candidate -> candidate.type() == view.entityClass())
-                .map(EntityType::name)
                 .findFirst()
                 .orElseThrow(
                         () -> new IllegalArgumentException(
                                 "the view [" + view.name() + "] lists "
                                         + view.entityClass().getSimpleName()
                                         + ", which this node does not host; register it with entity(...), or in Spring with @EntityComponent"));
+        String type = entityType.name();
+        if (view.access() == null && CommittedStates.checksRequests(entityType)) {
+            throw new IllegalArgumentException("the view [" + view.name() + "] lists " + type
+                    + ", whose checkRequests(...) cannot guard its rows; declare restrictedTo(field, contextKey) on the"
+                    + " view, or unrestricted() if every query may read them");
+        }
         return new TableName(
                 view.name(),
                 view.fingerprint(type + " " + CommittedStates.describeInterpretation(protocols, type)),

@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Everything that a {@link View} declares. Immutable. */
 public final class ViewDefinition<R> {
@@ -28,6 +29,9 @@ public final class ViewDefinition<R> {
     private final int version;
     private final boolean isBuiltInBackground;
 
+    /** Null if the application has not declared it. */
+    private final @Nullable ViewAccess<R> access;
+
     /** What the factory methods of a view are given. */
     private record Rows<R>(
             String name,
@@ -37,7 +41,13 @@ public final class ViewDefinition<R> {
             String schema,
             BiFunction<String, Object, Optional<R>> function) {}
 
-    private ViewDefinition(Rows<R> rows, List<List<RowField<R>>> indexes, int version, boolean isBuiltInBackground) {
+    private ViewDefinition(
+            Rows<R> rows,
+            List<List<RowField<R>>> indexes,
+            int version,
+            boolean isBuiltInBackground,
+            @Nullable ViewAccess<R> access) {
+        this.access = access;
         this.rows = rows;
         this.indexes = indexes;
         this.version = version;
@@ -68,7 +78,8 @@ public final class ViewDefinition<R> {
                         (id, state) -> function.apply(id, (S) state)),
                 List.of(),
                 1,
-                false);
+                false,
+                null);
     }
 
     public ViewDefinition<R> withIndex(List<View.Field<R, ?>> fields) {
@@ -87,18 +98,27 @@ public final class ViewDefinition<R> {
         }
         List<List<RowField<R>>> extended = new ArrayList<>(indexes);
         extended.add(index);
-        return new ViewDefinition<>(rows, List.copyOf(extended), version, isBuiltInBackground);
+        return new ViewDefinition<>(rows, List.copyOf(extended), version, isBuiltInBackground, access);
     }
 
     public ViewDefinition<R> withVersion(int newVersion) {
         if (newVersion < 1) {
             throw new IllegalArgumentException("the version of a view must be at least 1, was " + newVersion);
         }
-        return new ViewDefinition<>(rows, indexes, newVersion, isBuiltInBackground);
+        return new ViewDefinition<>(rows, indexes, newVersion, isBuiltInBackground, access);
     }
 
     public ViewDefinition<R> withBackgroundBuild() {
-        return new ViewDefinition<>(rows, indexes, version, true);
+        return new ViewDefinition<>(rows, indexes, version, true, access);
+    }
+
+    public ViewDefinition<R> withAccess(ViewAccess<R> newAccess) {
+        return new ViewDefinition<>(rows, indexes, version, isBuiltInBackground, newAccess);
+    }
+
+    @Nullable
+    ViewAccess<R> access() {
+        return access;
     }
 
     public String name() {

@@ -33,9 +33,9 @@ class CallbackContextTest {
 
     private static CompletionStage<String> attachAsAnn(CompletionStage<?> stage) {
         return RequestContext.of("user", "ann")
-                .call(() -> stage.handleAsync(
+                .runAsCurrent(() -> stage.handleAsync(
                         (value, failure) -> Ledger.user(),
-                        task -> RequestContext.of("user", "bob").call(() -> {
+                        task -> RequestContext.of("user", "bob").runAsCurrent(() -> {
                             task.run();
                             return task;
                         })));

@@ -38,8 +38,6 @@ final class Ledger extends EventSourcedEntity<Ledger, Ledger.State, Ledger.Noted
 
     record Fail() implements Request<Ledger, Void> {}
 
-    record LeaveScopeOpen() implements Request<Ledger, Void> {}
-
     record Erase() implements Request<Ledger, Void> {}
 
     Ledger() {
@@ -70,10 +68,6 @@ final class Ledger extends EventSourcedEntity<Ledger, Ledger.State, Ledger.Noted
                         .thenDone());
         on(Fail.class, fail -> {
             throw new IllegalStateException("as requested");
-        });
-        on(LeaveScopeOpen.class, request -> {
-            RequestContext.of("user", "eve").makeCurrent();
-            return done();
         });
         on(Erase.class, erase -> forget().thenDone());
         onReply(Note.class, (note, reply) -> note("reply").thenDone());

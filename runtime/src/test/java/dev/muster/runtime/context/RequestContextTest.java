@@ -242,15 +242,6 @@ class RequestContextTest {
     }
 
     @Test
-    void a_scope_that_a_handler_leaves_open_ends_with_it() {
-        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
-            kit.entity(Ledger.class, "a").await(new Ledger.LeaveScopeOpen());
-
-            assertThat(kit.entity(Ledger.class, "b").await(new Ledger.WhoAmI())).isEqualTo("nobody");
-        }
-    }
-
-    @Test
     void schedules_and_erasure_handlers_can_send_a_context() {
         Node.Builder application = application()
                 .schedule(CronSchedule.of(
@@ -278,16 +269,10 @@ class RequestContextTest {
     }
 
     @Test
-    void the_current_context_reaches_only_the_requests_of_its_own_thread() {
-        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
-            EntityRef<Ledger> ledger = kit.entity(Ledger.class, "a");
-            CompletionStage<String> other =
-                    ledger.ask(new Note("first")).thenCompose(reply -> ledger.ask(new Note("second")));
-
-            assertThat(ANN.call(() -> ledger.await(new Note("third")))).isEqualTo("ann");
-            assertThat(kit.await(other)).isEqualTo("nobody");
-            assertThat(RequestContext.current().isEmpty()).isTrue();
-        }
+    @SuppressWarnings("deprecation")
+    void a_context_cannot_be_set_for_a_thread() {
+        assertThatThrownBy(() -> ANN.call(() -> "unreached")).hasMessageContaining("withContext");
+        assertThatThrownBy(ANN::makeCurrent).hasMessageContaining("withContext");
     }
 
     @Test
@@ -390,7 +375,7 @@ class RequestContextTest {
         ConsumerKit<Ledger, Noted> consumer =
                 ConsumerKit.of(Ledger.class, (event, sender) -> consumed.add(event.context()));
 
-        ANN.call(() -> kit.ask(new Ledger.Spread("b")));
+        kit.ask(ANN, new Ledger.Spread("b"));
         consumer.read(kit);
 
         assertThat(kit.sent()).hasSize(5).extracting(Sent::context).containsOnly(ANN);

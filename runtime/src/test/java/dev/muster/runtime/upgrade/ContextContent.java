@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
@@ -109,24 +110,33 @@ final class ContextContent implements StoreContent {
 
     @Override
     public void write(Node node) {
-        contextOf("zoë").call(() -> ask(node, Desk.class, "events", new Desk.File()));
+        askAs("zoë", node, Desk.class, "events", new Desk.File());
         ask(node, Desk.class, "events", new Desk.File());
 
-        contextOf("ann").call(() -> ask(node, Desk.class, "journal", new Desk.Begin()));
-        contextOf("bob").call(() -> ask(node, Desk.class, "snapshot", new Desk.Begin()));
+        askAs("ann", node, Desk.class, "journal", new Desk.Begin());
+        askAs("bob", node, Desk.class, "snapshot", new Desk.Begin());
         for (int filed = 0; filed < SNAPSHOT_EVERY; filed++) {
             ask(node, Desk.class, "snapshot", new Desk.File());
         }
-        contextOf("cem").call(() -> ask(node, Tray.class, "state", new Tray.Begin()));
+        askAs("cem", node, Tray.class, "state", new Tray.Begin());
 
-        contextOf("claimant").call(() -> ask(node, Claim.class, "open", Claim.start("payments")));
-        contextOf("approver").call(() -> ask(node, Claim.class, "open", new Claim.Approve()));
+        askAs("claimant", node, Claim.class, "open", Claim.start("payments"));
+        askAs("approver", node, Claim.class, "open", new Claim.Approve());
     }
 
     /** Waits until the named work has run, and asserts that it had the whole context of the user. */
     void awaitWorkOf(String user, String work) {
         await().atMost(PATIENCE).until(() -> observed.containsKey(work));
         assertThat(observed).containsEntry(work, contextOf(user));
+    }
+
+    private static <E extends Entity<E>> void askAs(
+            String user, Node node, Class<E> type, String id, Request<E, ?> request) {
+        node.entity(type, id)
+                .withContext(contextOf(user))
+                .ask(request, PATIENCE)
+                .toCompletableFuture()
+                .join();
     }
 
     private static RequestContext contextOf(String user) {

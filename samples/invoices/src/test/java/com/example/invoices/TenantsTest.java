@@ -57,7 +57,7 @@ class TenantsTest {
     private List<InvoiceIssued> issueAsAnn() {
         Customer customer = new Customer();
         customer.setName("Corner Shop");
-        return kit.await(ANN.call(() -> Invoices.issue(account, customer, 500)));
+        return kit.await(Invoices.issue(account.withContext(ANN), customer, 500));
     }
 
     private Map<String, String> settledNames() {

@@ -1,5 +1,6 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.core.entity.EntityTypeContext;
@@ -213,5 +214,10 @@ public final class CommittedStates {
             isPatched = true;
             return highest;
         }
+    }
+
+    /** Returns whether a type has {@code checkRequests}, which does not run when its states are read this way. */
+    public static boolean checksRequests(EntityType<?> type) {
+        return EntityTypeAccess.get().newBehavior(type).handlers().requestCheck() != null;
     }
 }

@@ -172,7 +172,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
         try {
             context.signals()
                     .contextOf(signal)
-                    .call(() -> transition.keep(main, context.signals().read(signal)));
+                    .runAsCurrent(() -> transition.keep(main, context.signals().read(signal)));
         } catch (Throwable unreadable) { // Decoding runs user code. The compensation gets the plan without the signal.
             LOG.debug("Workflow {} failed to read the signal of step [{}]", context.name(), progress.step());
         }

@@ -370,7 +370,7 @@ final class Transition<P> {
         SignalCase<P> signalCase = Objects.requireNonNull(main.definition()).findSignalCase(signal);
         String failure = signalCase == null
                 ? "the step no longer waits for the signal that was stored for it"
-                : ofSender.call(() -> keep(main, signal)).failure();
+                : ofSender.runAsCurrent(() -> keep(main, signal)).failure();
         if (signalCase != null && failure == null) {
             main.saga()
                     .onStepSucceeded(

@@ -130,7 +130,7 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker
 
     void store(Persisted<?> write, String name, Request<?, ?> signal, RequestContext ofSender, long waitedMillis) {
         long delayMillis = Math.max(MIN_REDELIVERY_MILLIS, Math.min(waitedMillis, MAX_REDELIVERY_MILLIS));
-        ofSender.call(() -> write.remind(name, Duration.ofMillis(delayMillis), signal));
+        ofSender.runAsCurrent(() -> write.remind(name, Duration.ofMillis(delayMillis), signal));
     }
 
     /** Deletes the stored signals that have been used, and those of steps that will not run anymore. */

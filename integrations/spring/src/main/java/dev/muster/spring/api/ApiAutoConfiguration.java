@@ -9,6 +9,7 @@ import dev.muster.spring.sse.ServletEventsHandler;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.AutowireCapableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -68,6 +69,11 @@ final class ApiAutoConfiguration {
         }
 
         @Bean
+        ServletContextResolver musterContextArguments(AutowireCapableBeanFactory beans) {
+            return new ServletContextResolver(new BoundArguments(beans));
+        }
+
+        @Bean
         @ConditionalOnBean(RequestContextResolver.class)
         CurrentContextFilter musterContextFilter(PrincipalContexts contexts, ServletApiMapping api) {
             return new CurrentContextFilter(contexts, api);
@@ -81,6 +87,11 @@ final class ApiAutoConfiguration {
         @Bean
         ReactiveCallResolver musterCallResolver() {
             return new ReactiveCallResolver();
+        }
+
+        @Bean
+        ReactiveContextResolver musterContextArguments(AutowireCapableBeanFactory beans, PrincipalContexts contexts) {
+            return new ReactiveContextResolver(new BoundArguments(beans), contexts);
         }
 
         @Bean

@@ -1,5 +1,6 @@
 package dev.muster.spring.api;
 
+import dev.muster.membership.threads.CurrentContext;
 import dev.muster.sharding.RequestContext;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -10,11 +11,17 @@ import org.springframework.core.Ordered;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Makes the context of the authenticated user the current one while Spring MVC handles a request. It skips asynchronous
- * and error dispatches, so a resolver that fails cannot hide the reply to a request that has taken effect.
+ * Resolves the context of the authenticated user for Spring MVC. While the request is handled, a reference without a context
+ * throws instead of sending as nobody. The filter skips asynchronous and error dispatches, so a resolver that fails cannot
+ * hide the reply to a request that has taken effect.
  */
 final class CurrentContextFilter extends OncePerRequestFilter implements Ordered {
     private static final String CONTEXT_ATTRIBUTE = RequestContext.class.getName();
+
+    private static final CurrentContext.Unavailable UNAVAILABLE = new CurrentContext.Unavailable(
+            "this web request has a signed-in user, whose request context does not come from the thread; declare"
+                    + " Entities<E>, ViewQuery<R> or RequestContext as a parameter of the controller's method, or call"
+                    + " withContext(...)");
 
     private final PrincipalContexts contexts;
     private final ServletApiMapping api;
@@ -50,11 +57,11 @@ final class CurrentContextFilter extends OncePerRequestFilter implements Ordered
             throw failure;
         }
         request.setAttribute(CONTEXT_ATTRIBUTE, context);
-        RequestContext.Scope scope = context.makeCurrent();
+        Object previous = CurrentContext.replace(context.isEmpty() ? null : UNAVAILABLE);
         try {
             chain.doFilter(request, response);
         } finally {
-            scope.close();
+            CurrentContext.replace(previous);
         }
     }
 }

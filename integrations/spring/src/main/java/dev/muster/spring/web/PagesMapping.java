@@ -1,10 +1,10 @@
 package dev.muster.spring.web;
 
+import dev.muster.membership.threads.CurrentContext;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.web.TokenVerifier;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.runtime.web.WebToken;
-import dev.muster.sharding.RequestContext;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.Map;
@@ -77,12 +77,12 @@ final class PagesMapping implements HandlerMapping, Ordered {
         Optional<String> rejection = accessPolicy.findRejectionReason(
                 exchange.request().getLocalAddr(), exchange.header("Host").orElse(""));
         if (rejection.isEmpty()) {
-            // An entity's check would treat an operator's request that has a context as that of a user.
-            RequestContext.Scope scope = RequestContext.empty().makeCurrent();
+            // An operator's requests have no context, even if the operator has signed in.
+            Object previous = CurrentContext.replace(null);
             try {
                 exchange.serve(node.pages());
             } finally {
-                scope.close();
+                CurrentContext.replace(previous);
             }
             return;
         }

@@ -281,10 +281,16 @@ class SecuredApiTest {
         assertThat(send(Stack.SERVLET, "Counter/a2/Get", "")).isEqualTo("200 0");
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void the_parameters_of_a_controller_carry_the_context_on_any_thread(Stack stack) {
+        assertThat(get(stack, "/shop/explicit", "ann")).isEqualTo("200 {user=ann}");
+        assertThat(get(stack, "/shop/current/a1", "ann")).isEqualTo("200 {user=ann}");
+    }
+
     @Test
-    void a_controller_of_webflux_passes_the_context_on_itself() {
-        assertThat(get(Stack.REACTIVE, "/shop/explicit", "ann")).isEqualTo("200 {user=ann}");
-        assertThat(get(Stack.REACTIVE, "/shop/current/a1", "ann")).isEqualTo("200 {}");
+    void a_controller_of_spring_mvc_cannot_lose_its_user_through_a_reference_without_a_context() {
+        assertThat(get(Stack.SERVLET, "/shop/unbound", "ann")).contains("as a parameter of the controller's method");
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -183,14 +184,24 @@ class SecuredApplication {
         }
 
         @GetMapping("/current/{id}")
-        CompletionStage<String> current(@PathVariable("id") String id) {
-            counters.get(id).tell(new Counter.Add(1));
-            return counters.get(id).ask(new Counter.GetContext());
+        CompletionStage<String> current(@PathVariable("id") String id, Entities<Counter> ofUser) {
+            ofUser.get(id).tell(new Counter.Add(1));
+            return CompletableFuture.supplyAsync(() -> ofUser.get(id))
+                    .thenCompose(counter -> counter.ask(new Counter.GetContext()));
+        }
+
+        @GetMapping("/unbound")
+        String unbound() {
+            try {
+                return counters.get("a").await(new Counter.GetContext());
+            } catch (IllegalStateException refused) {
+                return refused.getMessage();
+            }
         }
 
         @GetMapping("/explicit")
-        CompletionStage<String> explicit(Principal principal) {
-            return counters.get("a").withContext(contexts.contextOf(principal)).ask(new Counter.GetContext());
+        CompletionStage<String> explicit(RequestContext context) {
+            return counters.get("a").withContext(context).ask(new Counter.GetContext());
         }
 
         @PostMapping("/api/entities/Counter/{id}/Increment")

@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.reference;
 
 import dev.muster.membership.threads.ContextualFuture;
+import dev.muster.membership.threads.CurrentContext;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
@@ -74,7 +75,7 @@ public final class ShardedRef<E extends Entity<E>>
     private final @Nullable EntityBehavior sender;
     /** The encoding that asks and watches send instead of their argument; see {@link #sendingLegacy}. */
     private final @Nullable EncodedValue fixedBody;
-    /** Null if requests carry the context of the thread that sends them. */
+    /** Null if requests carry the context of the handler that sends them. */
     private final @Nullable RequestContext context;
 
     /** The local activation that received the last message, cached to save a lookup. */
@@ -122,10 +123,10 @@ public final class ShardedRef<E extends Entity<E>>
         if (context != null) {
             return context;
         }
-        RequestContext current = RequestContext.current();
-        return current.isEmpty() || !OWN_TYPES.contains(gateway.typeContext().typeName())
-                ? current
-                : RequestContext.empty();
+        return CurrentContext.get() == null
+                        || OWN_TYPES.contains(gateway.typeContext().typeName())
+                ? RequestContext.empty()
+                : RequestContext.current();
     }
 
     @Override
@@ -251,9 +252,13 @@ public final class ShardedRef<E extends Entity<E>>
         return Feeds.watch(this, encoded, query.getClass(), contextToSend());
     }
 
-    /** Returns the entity's live events. Its type must be event sourced, with events of the type {@code V}. */
+    /**
+     * Returns the entity's live events. Its type must be event sourced, with events of the type {@code V}. A web request's
+     * thread gets a feed without a context, because it can only set that afterward.
+     */
     public <V> Feed<V> events() {
-        return Feeds.events(this);
+        return Feeds.events(
+                this, CurrentContext.get() instanceof RequestContext ofHandler ? ofHandler : RequestContext.empty());
     }
 
     @Override
@@ -398,11 +403,11 @@ public final class ShardedRef<E extends Entity<E>>
         EntityBehavior handler = key == null && purpose.equals(Purpose.CALL) ? Activation.runningHandler() : null;
         SentAsks.Ask ofHandler =
                 handler == null ? null : new SentAsks.Ask(type.protocol(), id, request.getClass(), payload);
-        CompletableFuture<?> earlier = handler == null || ofHandler == null
+        SentAsks.Result earlier = handler == null || ofHandler == null
                 ? null
-                : handler.sideEffects().takeEarlierOutcome(ofHandler);
-        if (earlier != null) {
-            return reuseOutcome(earlier, activity);
+                : handler.sideEffects().takeEarlierOutcome(ofHandler, EarlyAsk::restore);
+        if (earlier instanceof EarlyAsk sent) {
+            return reuseOutcome(sent.outcome(), activity);
         }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
@@ -440,7 +445,7 @@ public final class ShardedRef<E extends Entity<E>>
         EntityBehavior handler = ask == null ? null : Activation.runningHandler();
         if (ask != null && handler != null) {
             try {
-                handler.sideEffects().addSentAsk(ask, pending);
+                handler.sideEffects().addSentAsk(ask, new EarlyAsk(pending));
             } catch (IllegalStateException refused) {
                 pending.completeExceptionally(refused);
                 throw refused;

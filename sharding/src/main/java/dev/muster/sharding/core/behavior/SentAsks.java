@@ -1,16 +1,12 @@
 package dev.muster.sharding.core.behavior;
 
-import dev.muster.sharding.EntityException;
-import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.PendingAsk;
 import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,21 +39,19 @@ public final class SentAsks {
         }
     }
 
-    /** An ask with its reply or failure, which may still be pending. */
-    private record Sent(Ask ask, CompletableFuture<?> outcome) {
+    /** The reply or failure of an ask, which may still be pending. */
+    public interface Result {
+        /** Returns false if the ask has only read, or has failed without being applied. */
+        boolean mayHaveEffect();
+
+        /** Returns null while the ask is pending. */
+        @Nullable
+        StoredAsk toStored(Ask ask);
+    }
+
+    private record Sent(Ask ask, Result outcome) {
         boolean mayHaveEffect() {
-            return !hadNoEffect() && !wasRead();
-        }
-
-        private boolean hadNoEffect() {
-            return outcome.isCompletedExceptionally()
-                    && outcome.handle((reply, failure) -> failure instanceof EntityException typed
-                                    && typed.outcome() == RequestOutcome.NOT_APPLIED)
-                            .getNow(false);
-        }
-
-        private boolean wasRead() {
-            return outcome instanceof PendingAsk<?> pending && pending.isRead();
+            return outcome.mayHaveEffect();
         }
     }
 
@@ -74,13 +68,20 @@ public final class SentAsks {
      */
     public @Nullable String encode() {
         dropRepeatable();
-        if (isLeftBehind || !all.stream().allMatch(sent -> sent.outcome().isDone())) {
+        if (isLeftBehind) {
             return null;
         }
         try {
-            String text = StoredAsk.encode(Stream.concat(
-                            all.stream().map(sent -> StoredAsk.of(sent.ask(), sent.outcome())), restored.stream())
-                    .toList());
+            List<StoredAsk> stored = new ArrayList<>();
+            for (Sent sent : all) {
+                StoredAsk ended = sent.outcome().toStored(sent.ask());
+                if (ended == null) {
+                    return null;
+                }
+                stored.add(ended);
+            }
+            stored.addAll(restored);
+            String text = StoredAsk.encode(stored);
             return text.length() <= RequestDelivery.MAX_SENT_ASKS_LENGTH ? text : null;
         } catch (UnserializableMessage unserializable) {
             return null;
@@ -111,7 +112,7 @@ public final class SentAsks {
     }
 
     @Nullable
-    CompletableFuture<?> takeOutcomeOf(Ask ask) {
+    Result takeOutcomeOf(Ask ask, BiFunction<Ask, StoredAsk, Result> restore) {
         for (int index = 0; index < unmatched.size(); index++) {
             if (unmatched.get(index).ask().equals(ask)) {
                 return unmatched.remove(index).outcome();
@@ -121,7 +122,7 @@ public final class SentAsks {
         for (int index = 0; wanted != null && index < restored.size(); index++) {
             if (restored.get(index).target() == wanted.target()
                     && restored.get(index).contents() == wanted.contents()) {
-                CompletableFuture<?> outcome = restored.remove(index).toOutcome(ask);
+                Result outcome = restore.apply(ask, restored.remove(index));
                 all.add(new Sent(ask, outcome));
                 return outcome;
             }
@@ -134,7 +135,7 @@ public final class SentAsks {
      *
      * @throws IllegalStateException if it may be an earlier one whose contents have changed, such as a timestamp
      */
-    void add(Ask ask, CompletableFuture<?> outcome) {
+    void add(Ask ask, Result outcome) {
         if (unmatched.stream().anyMatch(earlier -> earlier.ask().hasTargetOf(ask))
                 || restored.stream()
                         .anyMatch(

@@ -8,7 +8,7 @@ import dev.muster.sharding.foundation.memory.TellReservation;
 import dev.muster.sharding.foundation.request.ReceiverWait;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -138,14 +138,15 @@ public final class SideEffectCollector {
     }
 
     /** Returns the outcome of an equal ask that an earlier run of the handler has sent, if there is one. */
-    public @Nullable CompletableFuture<?> takeEarlierOutcome(SentAsks.Ask ask) {
-        CompletableFuture<?> outcome = sentAsks == null ? null : sentAsks.takeOutcomeOf(ask);
+    public SentAsks.@Nullable Result takeEarlierOutcome(
+            SentAsks.Ask ask, BiFunction<SentAsks.Ask, StoredAsk, SentAsks.Result> restore) {
+        SentAsks.Result outcome = sentAsks == null ? null : sentAsks.takeOutcomeOf(ask, restore);
         hasActedOutside |= outcome != null;
         return outcome;
     }
 
     /** See {@link SentAsks#add}. */
-    public void addSentAsk(SentAsks.Ask ask, CompletableFuture<?> outcome) {
+    public void addSentAsk(SentAsks.Ask ask, SentAsks.Result outcome) {
         sentAsks = sentAsks == null ? new SentAsks() : sentAsks;
         sentAsks.add(ask, outcome);
     }

@@ -153,7 +153,8 @@ final class WriteEncoder {
                 EntityBehavior behavior = turn.instance().behavior();
                 Throwable failure = turn.context().isEmpty() // A replay has no context either.
                         ? behavior.applyPendingEvents(events)
-                        : RequestContext.empty().<@Nullable Throwable>call(() -> behavior.applyPendingEvents(events));
+                        : RequestContext.empty()
+                                .<@Nullable Throwable>runAsCurrent(() -> behavior.applyPendingEvents(events));
                 if (failure != null) {
                     throw new DeliveryTracker.WriteAbortedException(failure);
                 }

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.watch;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.sharding.FeedRequest;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
@@ -39,6 +40,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
@@ -175,6 +177,13 @@ public final class Watchers implements EntityFeature {
     private void onLogPoll(Poll poll) {
         wasLogPolled = true;
         dismissPredecessor(logPolls, poll);
+        BehaviorOutput refusal = isChecked() && !poll.key().equals(WatchKey.KEEP_ACTIVE)
+                ? instance.checkRequest(new FeedRequest<>(), poll.delivery().context())
+                : null;
+        if (refusal != null) {
+            poll.reply(WatchedQuery.toFailure(refusal, mailbox));
+            return;
+        }
         if (tryAnswerFromLog(poll)) {
             return;
         }
@@ -186,6 +195,22 @@ public final class Watchers implements EntityFeature {
         } else {
             refuseWithoutRoom(poll);
         }
+    }
+
+    private boolean isChecked() {
+        return behavior.handlers().requestCheck() != null;
+    }
+
+    /** The new events may have ended the caller's permission, so its node has to ask for them with another poll. */
+    private boolean tryAnswerParked(Poll poll) {
+        if (!isChecked()) {
+            return tryAnswerFromLog(poll);
+        }
+        boolean hasNews = !Objects.requireNonNull(log).isAtHead(poll.key());
+        if (hasNews) {
+            dismiss(poll);
+        }
+        return hasNews;
     }
 
     private void onQueryPoll(Poll poll, WatchedQuery.Id id, Object request) {
@@ -473,7 +498,7 @@ public final class Watchers implements EntityFeature {
     @Override
     public void onChanged() {
         if (log != null) {
-            unparkIf(logPolls, this::tryAnswerFromLog);
+            unparkIf(logPolls, this::tryAnswerParked);
             log.trim(mailbox.platform().currentTimeMillis());
         }
         changeCount++;

@@ -92,7 +92,7 @@ public final class EntityMdc {
             for (int index = 0; index < keys.size(); index++) {
                 set(keys.get(index), context.asMap().get(keys.get(index)));
             }
-            return context.call(code);
+            return context.runAsCurrent(code);
         } finally {
             MdcSnapshots.restore(earlier);
             mdc.isPopulated = wasPopulated;

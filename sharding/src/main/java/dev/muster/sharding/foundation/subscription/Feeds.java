@@ -52,10 +52,10 @@ public final class Feeds {
     }
 
     /** Returns the events of an event-sourced entity, whose event type must be {@code V}. */
-    public static <V> Feed<V> events(PollTarget target) {
+    public static <V> Feed<V> events(PollTarget target, RequestContext context) {
         return new Sequence<V>(
                 target,
-                sourceOf(target, Subscriptions.Kind.EVENTS, Object.class),
+                sourceOf(target, Subscriptions.Kind.EVENTS, Object.class, context),
                 (position, entry) -> Feeds.<V>decodeEvent(target, position, entry.value()),
                 null);
     }
@@ -78,7 +78,7 @@ public final class Feeds {
             PollTarget target, Class<?> valueType, BiFunction<FeedPosition, EncodedValue, Update<T>> decoder) {
         return new Sequence<T>(
                 target,
-                sourceOf(target, Subscriptions.Kind.TOPIC, valueType),
+                sourceOf(target, Subscriptions.Kind.TOPIC, valueType, RequestContext.empty()),
                 (position, entry) -> decoder.apply(position, entry.value()),
                 null);
     }
@@ -87,9 +87,9 @@ public final class Feeds {
         return target.entityName().type() + "/" + target.entityName().id();
     }
 
-    private static Subscriptions.Source sourceOf(PollTarget target, Subscriptions.Kind kind, Class<?> valueType) {
-        return new Subscriptions.Source(
-                kind, target.entityName(), WatchKey.NO_QUERY, valueType, RequestContext.empty());
+    private static Subscriptions.Source sourceOf(
+            PollTarget target, Subscriptions.Kind kind, Class<?> valueType, RequestContext context) {
+        return new Subscriptions.Source(kind, target.entityName(), WatchKey.NO_QUERY, valueType, context);
     }
 
     private record Sequence<T>(
@@ -121,13 +121,22 @@ public final class Feeds {
         }
 
         @Override
+        public Feed<T> withContext(RequestContext context) {
+            Objects.requireNonNull(context, "the context must not be null");
+            return source.kind() == Subscriptions.Kind.EVENTS
+                    ? new Sequence<>(
+                            target, sourceOf(target, source.kind(), source.valueType(), context), decoder, start)
+                    : this;
+        }
+
+        @Override
         public Feed<EventWithContext<T>> withContexts() {
             if (source.kind() != Subscriptions.Kind.EVENTS || source.valueType() != Object.class) {
                 return PositionedFeed.super.withContexts();
             }
             return new Sequence<EventWithContext<T>>(
                     target,
-                    sourceOf(target, source.kind(), EventWithContext.class),
+                    sourceOf(target, source.kind(), EventWithContext.class, source.context()),
                     (position, entry) -> decoder.apply(position, entry) instanceof Update.Item<T> item
                             ? new Update.Item<>(position, new EventWithContext<>(item.value(), entry.context()))
                             : new Update.Gap<>(position, Update.GapReason.UNREADABLE),

@@ -2,6 +2,7 @@ package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.threads.ContextualFuture;
+import dev.muster.membership.threads.CurrentContext;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.foundation.threads.StoreOutage;
@@ -259,8 +260,8 @@ public final class VirtualScheduler extends AbstractScheduler implements Platfor
 
     /** Runs until {@code isDone} holds after a step, or until the time is up. Returns whether it holds. */
     public boolean runUntil(BooleanSupplier isDone, long timeoutNanos) {
-        if (!RequestContext.current().isEmpty()) { // The tasks stand for other threads than the one that waits.
-            return RequestContext.empty().call(() -> runUntil(isDone, timeoutNanos));
+        if (CurrentContext.get() != null) { // The tasks stand for other threads than the one that waits.
+            return RequestContext.empty().runAsCurrent(() -> runUntil(isDone, timeoutNanos));
         }
         if (isAfterStep) {
             throw new IllegalStateException("an invariant must not wait for the application");
