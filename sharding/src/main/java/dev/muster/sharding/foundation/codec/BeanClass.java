@@ -79,6 +79,7 @@ final class BeanClass implements RecordLikeClass {
         this.properties = found.list().stream()
                 .filter(property -> !property.isInternal() || property.isParameter() || canStore(property.component()))
                 .toList();
+        properties.forEach(property -> FinalFields.requireRestorable(found, property));
         this.components = properties.stream().map(Property::component).toList();
         for (Property property : found.list()) {
             if (property.field() != null) {

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,6 +44,28 @@ class CborEncoderTest {
                 new Reentrant("a"),
                 nested(1))) {
             assertThat(CborEncoder.encode(WRITER, value)).isEqualTo(WRITER.writeValueAsBytes(value));
+        }
+    }
+
+    /** RFC 8949, section 3.4.3, requires one less than the magnitude, but stored values must keep their meaning. */
+    @Test
+    void a_negative_big_number_is_stored_with_its_magnitude() throws IOException {
+        BigInteger integer = BigInteger.TWO.pow(64).negate();
+        Map<Number, String> pinned = Map.of(
+                BigInteger.valueOf(-5),
+                "c34105",
+                integer,
+                "c349010000000000000000",
+                new BigDecimal(integer, 2),
+                "c48221c349010000000000000000");
+
+        for (Map.Entry<Number, String> number : pinned.entrySet()) {
+            byte[] stored = HexFormat.of().parseHex(number.getValue());
+            assertThat(CborEncoder.encode(WRITER, number.getKey())).isEqualTo(stored);
+            assertThat(Mappers.ofValue(null)
+                            .wire()
+                            .readValue(stored, number.getKey().getClass()))
+                    .isEqualTo(number.getKey());
         }
     }
 
