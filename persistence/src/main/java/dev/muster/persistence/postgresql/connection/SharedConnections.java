@@ -147,6 +147,10 @@ final class SharedConnections {
     @GuardedBy("this")
     private long refusedNanos = System.nanoTime() - CONNECT_INTERVAL.toNanos();
 
+    /** When the last refused attempt began. One that began before a suspicion may have used the former login. */
+    @GuardedBy("this")
+    private long refusedAttemptNanos = System.nanoTime() - CONNECT_INTERVAL.toNanos();
+
     @GuardedBy("this")
     private long suspectedNanos = System.nanoTime() - CONFIRMATION_LIFETIME.toNanos();
 
@@ -250,7 +254,7 @@ final class SharedConnections {
             hasSuccessor = false;
             slots.forEach(slot -> slot.renewal = Renewal.SUSPECT);
         }
-        return refusedNanos - suspectedNanos < 0
+        return refusedAttemptNanos - suspectedNanos < 0
                 && nowNanos - suspectedNanos
                         < Math.min(settings.timeout().toNanos(), CONFIRMATION_LIFETIME.toNanos()) / 2
                 && count(slot -> slot.renewal == Renewal.SUSPECT && slot.holds(session)) > 0;
@@ -432,25 +436,29 @@ final class SharedConnections {
         try {
             onConnected(slot, database.openSession());
         } catch (SQLException failed) {
-            onConnectFailed(failed);
+            onConnectFailed(slot, failed);
         } catch (RuntimeException | Error unexpected) {
-            onConnectFailed(new SQLException("opening a connection failed with " + unexpected, unexpected));
+            onConnectFailed(slot, new SQLException("opening a connection failed with " + unexpected, unexpected));
         }
     }
 
     private synchronized void onConnected(Slot slot, Session session) {
         slot.session = session;
         slot.openedNanos = System.nanoTime();
-        slot.renewal = Renewal.NONE;
+        // An attempt that began before the last suspicion may have used the former login.
+        boolean isSuspect = slot.sinceNanos - suspectedNanos < 0;
+        slot.renewal = isSuspect ? Renewal.SUSPECT : Renewal.NONE;
         slot.isCheckBlocked = false;
-        hasSuccessor = count(Slot::needsRenewal) > 0;
+        if (!isSuspect) {
+            hasSuccessor = count(Slot::needsRenewal) > 0;
+        }
         if (refusal != null) {
             refusal = null;
             LOG.info("{} accepts further connections again", settings.describe());
         }
     }
 
-    private synchronized void onConnectFailed(SQLException failure) {
+    private synchronized void onConnectFailed(Slot slot, SQLException failure) {
         if (!hasConnection()) {
             failWaiters(failure);
             return;
@@ -467,6 +475,7 @@ final class SharedConnections {
         refusal = refusal != null || open > 0 ? reason : null;
         isRefusalTransient = SqlErrors.isTransient(failure);
         refusedNanos = System.nanoTime();
+        refusedAttemptNanos = slot.sinceNanos;
     }
 
     @SuppressWarnings("CatchingUnchecked") // The connection may be user code.
