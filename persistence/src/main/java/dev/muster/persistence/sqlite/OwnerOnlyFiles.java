@@ -61,13 +61,18 @@ final class OwnerOnlyFiles {
         }
     }
 
-    /** Returns whether the permissions of the file and its directory let every user read it. */
+    /** Returns whether the permissions of the file and of all directories above it let every user read it. */
     static boolean isWorldReadable(Path file) throws IOException {
-        Path directory = file.toAbsolutePath().getParent();
-        return supportsPosixPermissions(file)
-                && Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)
-                && directory != null
-                && Files.getPosixFilePermissions(directory).contains(PosixFilePermission.OTHERS_EXECUTE);
+        if (!supportsPosixPermissions(file)
+                || !Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {
+            return false;
+        }
+        for (Path above = file.toRealPath().getParent(); above != null; above = above.getParent()) {
+            if (!Files.getPosixFilePermissions(above).contains(PosixFilePermission.OTHERS_EXECUTE)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static FileAttribute<?>[] permissionAttributes(Path path, String permissions) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,13 +34,25 @@ class SqliteProviderTest {
     }
 
     @Test
-    @DisabledOnOs(OS.WINDOWS)
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "elsewhere, the temporary directory is private")
     void a_journal_that_every_user_can_read_is_a_risk_that_names_chmod() throws IOException {
         Path file = Files.createFile(folder.resolve("journal.db"));
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
 
         assertThat(risks(Map.of())).singleElement().asString().contains("world-readable-journal", "chmod o= " + file);
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void a_readable_journal_below_a_private_directory_is_no_risk() throws IOException {
+        Path file =
+                Files.createFile(Files.createDirectory(folder.resolve("data")).resolve("journal.db"));
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+        Files.setPosixFilePermissions(file.getParent(), PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
+
+        assertThat(risks(Map.of("file", file.toString()))).isEmpty();
     }
 
     private List<Risk> risks(Map<String, String> settings) {

@@ -1,6 +1,7 @@
 package dev.muster.persistence.sqlite;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,6 +44,7 @@ class OwnerOnlyFilesTest {
             assertThat(permissions(file)).isEqualTo("rw-rw-r--");
             assertThat(permissions(Path.of(file + "-wal"))).isEqualTo("rw-rw-r--");
         }
+        assumeTrue(OS.LINUX.isCurrentOs(), "elsewhere, the temporary directory is private");
         assertThat(OwnerOnlyFiles.isWorldReadable(file)).isTrue();
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-x---"));
         assertThat(OwnerOnlyFiles.isWorldReadable(file)).isFalse();

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.consumer.ConsumerTarget.BatchOutcome;
 import java.sql.Connection;
@@ -13,15 +17,20 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.postgresql.ds.PGSimpleDataSource;
+import org.slf4j.LoggerFactory;
 
 @Tag("slow")
 @Tag("real-time")
@@ -73,6 +82,51 @@ class SqlConsumerOnPostgresTest {
             thawed.complete(null);
 
             assertThat(taken.failure()).isNull();
+            assertThat(frozen.join().handledCount()).isZero();
+            assertThat(written()).containsExactly(1, 2);
+        }
+
+        @Test
+        void a_new_owner_of_another_role_names_the_grants_that_it_needs_and_then_takes_over() throws SQLException {
+            String role = "rotated_" + UUID.randomUUID().toString().substring(0, 8);
+            String password = "secret";
+            PGSimpleDataSource rotated = new PGSimpleDataSource();
+            try (Connection admin = connect()) {
+                for (String each : List.of(role, role + "_old")) {
+                    execute(
+                            admin,
+                            "CREATE ROLE " + each + " LOGIN PASSWORD '" + password
+                                    + "' IN ROLE pg_read_all_data, pg_write_all_data");
+                }
+                rotated.setUrl(admin.getMetaData().getURL().replaceFirst("\\?.*", ""));
+            }
+            rotated.setUser(role + "_old");
+            rotated.setPassword(password);
+            open(impatientTarget(), PART);
+            CompletableFuture<Void> thawed = new CompletableFuture<>();
+            CompletableFuture<BatchOutcome> frozen = freezeAfterInsert(rotated, thawed);
+            rotated.setUser(role);
+            ConsumerTarget<Integer> successor =
+                    new SqlTarget<>(NEW_THREAD, Sql.in(rotated, SqlConsumerContract::insert), Duration.ZERO);
+            Logger logger = (Logger) LoggerFactory.getLogger(ShareClaims.class);
+            ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+            warnings.list = new CopyOnWriteArrayList<>();
+            warnings.start();
+            logger.setLevel(Level.WARN);
+            logger.addAppender(warnings);
+
+            try (Connection admin = connect()) {
+                CompletableFuture<BatchOutcome> taken =
+                        CompletableFuture.supplyAsync(() -> handle(successor, PART, events(1, 2)), NEW_THREAD);
+                await().atMost(Duration.ofMinutes(1)).until(() -> !warnings.list.isEmpty());
+                execute(admin, warnings.list.get(0).getFormattedMessage().replaceFirst(".* Run: ", ""));
+
+                assertThat(taken.join().failure()).isNull();
+            } finally {
+                thawed.complete(null);
+                logger.detachAppender(warnings);
+                logger.setLevel(null);
+            }
             assertThat(frozen.join().handledCount()).isZero();
             assertThat(written()).containsExactly(1, 2);
         }
@@ -156,12 +210,16 @@ class SqlConsumerOnPostgresTest {
 
         /** Returns once a transaction has written the first event. It stays open until {@code resumed} completes. */
         private CompletableFuture<BatchOutcome> freezeAfterInsert(CompletableFuture<Void> resumed) {
+            return freezeAfterInsert(database(), resumed);
+        }
+
+        private CompletableFuture<BatchOutcome> freezeAfterInsert(DataSource source, CompletableFuture<Void> resumed) {
             CompletableFuture<Void> inserted = new CompletableFuture<>();
-            ConsumerTarget<Integer> target = target((event, connection) -> {
+            ConsumerTarget<Integer> target = new SqlTarget<>(NEW_THREAD, Sql.in(source, (event, connection) -> {
                 insert(event, connection);
                 inserted.complete(null);
                 resumed.join();
-            });
+            }));
             CompletableFuture<BatchOutcome> outcome = target.handleBatch(
                             batch(PART, open(target, PART), events(1), unlimited()))
                     .toCompletableFuture();

@@ -33,7 +33,11 @@ class SeparatePortTest {
 
     @BeforeAll
     static void start(@TempDir Path data) {
-        shop = RunningShop.start(data, "management.server.port=0", "management.server.address=127.0.0.1");
+        shop = RunningShop.start(
+                data,
+                "management.server.port=0",
+                "management.server.address=127.0.0.1",
+                "management.endpoint.health.probes.add-additional-paths=true");
     }
 
     @AfterAll
@@ -72,6 +76,7 @@ class SeparatePortTest {
         AtomicReference<Optional<String>> fault = new AtomicReference<>(Optional.of("not yet"));
         shop.node().readiness().require("stock", fault::get);
         assertThat(status(shop.management(READINESS))).isEqualTo(503);
+        assertThat(status(shop.application("/readyz"))).isEqualTo(503);
         assertThat(status(shop.management("/actuator/health/liveness"))).isEqualTo(200);
 
         AvailabilityChangeEvent.publish(shop.context(), ReadinessState.REFUSING_TRAFFIC);
@@ -80,6 +85,7 @@ class SeparatePortTest {
 
         AvailabilityChangeEvent.publish(shop.context(), ReadinessState.ACCEPTING_TRAFFIC);
         assertThat(status(shop.management(READINESS))).isEqualTo(200);
+        assertThat(status(shop.application("/readyz"))).isEqualTo(200);
     }
 
     @Test
