@@ -12,6 +12,7 @@ const SOCKET_PAUSE_MILLIS = 60000;
 const MAX_CLOCK_ERROR_MILLIS = 500;
 const MAX_CLOCK_AGE_MILLIS = 300000;
 const MAX_OFFERS = 4;
+const MAX_KEYED_URLS = 1000;
 const EVENT_STREAM = "text/event-stream";
 const USE_HTTP = 421;
 
@@ -23,6 +24,7 @@ const encoder = new TextEncoder();
 const streams = new EventTarget();
 const refusedStreams = new Set();
 const clocksByOrigin = new Map();
+const keyedUrls = new Set();
 const tabs = globalThis.BroadcastChannel && new BroadcastChannel("muster-reconnect");
 
 /**
@@ -170,8 +172,10 @@ export function listen(url, handlers, options = {}) {
 }
 
 /**
- * Posts a request with a new idempotency key, and repeats it after a temporary failure. Returns a promise of the
- * Response, which is rejected only if no response has come in time. The request may then have taken effect.
+ * Posts a request with a new idempotency key. Returns a promise of the Response, which is rejected only if no response
+ * has come. The request may then have taken effect.
+ *
+ * A temporary failure is retried only if the server has shown that it uses the key, or that it has not run the request.
  *
  *   const response = await call("/rooms/lobby/say", "Hello");
  *
@@ -205,18 +209,32 @@ export async function call(url, body, options = {}) {
       const sent = readClocks();
       const response = await post(address, { ...request, signal }, options);
       learnClock(address.origin, sent, response);
+      learnKeyUse(address, response);
+      const isRepeatable = keyedUrls.has(address.href) || response.headers.has("Muster-Not-Run");
       const content = await response.arrayBuffer(); // A broken body is a failed attempt too.
-      if (isLast() || response.headers.has("Muster-Key-Ignored") || ![408, 429, 502, 503, 504].includes(response.status)) {
+      if (isLast() || ![408, 429, 502, 503, 504].includes(response.status) || !isRepeatable) {
         return new Response(content.byteLength > 0 ? content : null, response);
       }
     } catch (error) {
-      if (isLast()) {
+      if (isLast() || !keyedUrls.has(address.href)) {
         throw error;
       }
     }
     await pause(backoffMillis);
     // An entity that has discarded the key must refuse the retry. The growing margin covers its time in transit.
     request.headers["Idempotency-Age-Ms"] = Math.ceil(1.1 * Math.max(0, Date.now() - startMillis)) + 1000;
+  }
+}
+
+/** Remembers whether the handler of a URL uses its key, because neither a lost response nor a proxy's can show that. */
+function learnKeyUse({ href }, { headers, ok }) {
+  if (headers.has("Muster-Key-Used") && !headers.has("Muster-Key-Ignored")) {
+    keyedUrls.add(href);
+    if (keyedUrls.size > MAX_KEYED_URLS) {
+      keyedUrls.delete(keyedUrls.values().next().value);
+    }
+  } else if (ok || headers.has("Muster-Key-Ignored")) {
+    keyedUrls.delete(href);
   }
 }
 

@@ -59,6 +59,7 @@ class OutsideTransfersIT {
                             apiPortOf(name),
                             api -> api.expose(Wallet.class, Wallet.Send.class)
                                     .exposeQueries(Wallet.class, Wallet.GetBalance.class)
+                                    .checkWatches(call -> true)
                                     .authorize(call -> {
                                         if (call.request() instanceof Wallet.Send send) {
                                             ReplyTrap.onReceived(send.transfer());

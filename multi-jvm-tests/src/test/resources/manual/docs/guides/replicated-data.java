@@ -1,4 +1,6 @@
 abstract class Context {
+    abstract boolean isSignedIn(WebRequest request);
+
     Node node;
     Routes routes;
 

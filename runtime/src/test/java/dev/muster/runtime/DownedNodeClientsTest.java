@@ -37,7 +37,10 @@ class DownedNodeClientsTest {
     private final Node node = Node.named("downed")
             .entity(Lamp.class, Lamp::new)
             .web(0, (started, routes) -> {
-                routes.events("/watch", request -> ServerSentEvents.of(lamp("a").watch(new Lamp.Read())));
+                routes.withPublicAccess()
+                        .events(
+                                "/watch",
+                                request -> ServerSentEvents.of(lamp("a").watch(new Lamp.Read())));
                 routes.postAsync(
                         "/park", request -> lamp("a").ask(new Lamp.Park()).thenApply(WebResponse::text));
                 routes.post("/tell", request -> {

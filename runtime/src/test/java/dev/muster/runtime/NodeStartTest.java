@@ -125,8 +125,8 @@ class NodeStartTest {
         Node node = Node.named("closing")
                 .web(
                         0,
-                        (self, routes) ->
-                                routes.events("/feed", () -> "x", request -> () -> disconnected.complete(Done.done())))
+                        (self, routes) -> routes.withPublicAccess()
+                                .events("/feed", () -> "x", request -> () -> disconnected.complete(Done.done())))
                 .start();
         URI address = node.webAddress();
         InputStream feed = address.resolve("/feed").toURL().openStream();

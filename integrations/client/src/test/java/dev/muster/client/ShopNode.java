@@ -35,6 +35,7 @@ final class ShopNode {
                                         Mirror.Measure.class)
                                 .exposeWorkflow(Refund.class)
                                 .exposeResult(Refund.class)
+                                .checkWatches(call -> true)
                                 .authorize(call -> !call.id().equals("private")
                                         || call.caller().header("Authorization").equals(Optional.of("Bearer secret"))))
                 .start();

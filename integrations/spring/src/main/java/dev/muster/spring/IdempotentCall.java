@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The idempotency key of a web request, with the time of its first attempt and its signed-in user. Declare it as a
  * parameter of a controller's method, in Spring MVC or WebFlux. A request without a valid {@code Idempotency-Key} then
- * gets status 400. Immutable.
+ * gets status 400. A page's {@code call} retries a failure only if the controller has called {@link #once}. Thread safe.
  *
  * <pre>{@code
  * @PostMapping("/counters/{id}/add")
@@ -22,10 +22,12 @@ import org.jspecify.annotations.Nullable;
 public final class IdempotentCall {
     private final OutsideCalls.Key key;
     private final @Nullable String principal;
+    private final Runnable onUse;
 
     /** Creates a call, whose principal is null if the user is anonymous. */
     @Internal
-    public IdempotentCall(OutsideCalls.Key key, @Nullable String principal) {
+    public IdempotentCall(OutsideCalls.Key key, @Nullable String principal, Runnable onUse) {
+        this.onUse = onUse;
         this.key = key;
         this.principal = principal;
     }
@@ -37,6 +39,8 @@ public final class IdempotentCall {
      * @throws IllegalStateException if the entity type stores nothing
      */
     public <E extends Entity<E>> OnceRef<E> once(EntityRef<E> entity) {
-        return OutsideCalls.once(entity, key, principal);
+        OnceRef<E> reference = OutsideCalls.once(entity, key, principal);
+        onUse.run();
+        return reference;
     }
 }

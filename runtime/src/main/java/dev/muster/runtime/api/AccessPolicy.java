@@ -23,13 +23,14 @@ record AccessPolicy(
         @Nullable Function<Caller, Optional<String>> authenticator,
         @Nullable Function<Caller, RequestContext> contextSource,
         @Nullable Predicate<ApiCall> authorizer,
+        @Nullable Predicate<ApiCall> watchCheck,
         boolean allowsAnyCaller,
         Set<String> origins) {
     private static final Pattern PORT = Pattern.compile(":[0-9]*$");
     private static final Pattern HEADER_NAMES = Pattern.compile("[\\w, -]{1,2000}");
 
     boolean hasHooks() {
-        return authenticator != null || contextSource != null || authorizer != null;
+        return authenticator != null || contextSource != null || authorizer != null || watchCheck != null;
     }
 
     /** Returns whether callers on other machines are served. */
@@ -100,6 +101,13 @@ record AccessPolicy(
         }
     }
 
+    /** Throws {@link ApiProblem} if the watch may not be open. May block. */
+    void checkWatch(ApiCall call) {
+        if (watchCheck != null && !watchCheck.test(call)) {
+            throw new ApiProblem(ProblemType.FORBIDDEN, "The access check refused this watch.");
+        }
+    }
+
     /** Answers a CORS preflight request, which carries no credentials. */
     ApiResponse respondToPreflight(Caller caller) {
         return ApiResponse.noContent()
@@ -121,7 +129,8 @@ record AccessPolicy(
                         .with(
                                 "Access-Control-Expose-Headers",
                                 response.headers().containsKey(IdempotencyHeaders.NODE_TIME)
-                                        ? "Retry-After, " + IdempotencyHeaders.NODE_TIME
+                                        ? "Retry-After, " + IdempotencyHeaders.NODE_TIME + ", "
+                                                + IdempotencyHeaders.KEY_USED
                                         : "Retry-After")
                         .with("Vary", "Origin"))
                 .orElse(response);

@@ -55,6 +55,7 @@ public final class Api {
     private final Set<String> origins = new LinkedHashSet<>();
     private @Nullable Function<Caller, Optional<String>> authenticator;
     private @Nullable Predicate<ApiCall> authorizer;
+    private @Nullable Predicate<ApiCall> watchCheck;
     private @Nullable Function<Caller, RequestContext> contextSource;
     private boolean allowsAnyCaller;
     private boolean requiresKeys;
@@ -191,6 +192,27 @@ public final class Api {
     }
 
     /**
+     * Sets the check that decides whether a watch may stay open. The other hooks run once for each request, so an API
+     * that has any of them and exposes a query or a workflow does not start without this check.
+     *
+     * <pre>{@code
+     * api.checkWatches(call -> call.caller().header("Authorization").filter(tokens::isValid).isPresent());
+     * }</pre>
+     *
+     * <p>The check runs after the hook of {@link #authorize}, on the same threads and with the same limits. It is then
+     * repeated about once a minute with the same call, which has the original headers, principal and context. Once it
+     * returns false or fails, the watch ends, and the client reconnects with its current credentials.
+     *
+     * @param isAllowed must have no side effects. With {@code call -> true}, a watch that has opened may stay open
+     * @throws IllegalStateException if this check is already set
+     */
+    public Api checkWatches(Predicate<ApiCall> isAllowed) {
+        requireUnset(watchCheck, "checkWatches");
+        watchCheck = Objects.requireNonNull(isAllowed, "isAllowed");
+        return this;
+    }
+
+    /**
      * Sets the hook that gives a caller's requests and watches their {@link RequestContext}. A caller cannot set the
      * context itself, so it is only as forgeable as the headers that this hook trusts.
      *
@@ -283,7 +305,8 @@ public final class Api {
     }
 
     AccessPolicy accessPolicy() {
-        return new AccessPolicy(authenticator, contextSource, authorizer, allowsAnyCaller, Set.copyOf(origins));
+        return new AccessPolicy(
+                authenticator, contextSource, authorizer, watchCheck, allowsAnyCaller, Set.copyOf(origins));
     }
 
     private void add(Class<?> type, Class<?> request, boolean isQuery) {

@@ -45,7 +45,7 @@ public final class ApiCall {
         return request;
     }
 
-    /** Returns whether the caller is opening a watch. The hook is not called again while the watch is open. */
+    /** Returns whether this is a watch. While it is open, only {@link Api#checkWatches} is repeated. */
     public boolean isWatch() {
         return isWatch;
     }

@@ -61,6 +61,14 @@ public final class ApiDefinition {
             }
         }
         addRuns(api, protocol);
+        if (access.hasHooks()
+                && access.watchCheck() == null
+                && operations.values().stream().anyMatch(Operation::isWatchable)) {
+            throw new IllegalArgumentException(
+                    "its hooks run only when a watch opens, so a watch of a query or a workflow"
+                            + " could outlast its caller's access; call api.checkWatches(call -> ...) with a check that has no side"
+                            + " effects, or with call -> true if an open watch may continue");
+        }
     }
 
     /** Adds each workflow's {@code Run}, unless the application exposes a request of its own under that name. */

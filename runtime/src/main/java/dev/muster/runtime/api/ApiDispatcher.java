@@ -7,6 +7,7 @@ import dev.muster.runtime.memory.ExpectedResponses;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.runtime.web.RetryStream;
+import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
@@ -22,7 +23,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
+import java.util.concurrent.Flow;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -129,9 +130,13 @@ public final class ApiDispatcher implements AutoCloseable {
         boolean isRetried = RetryStream.replaces(
                 response.status(), method, caller.header("Accept").orElse(null));
         ApiResponse sent = isRetried ? response.toRetryStream() : response;
+        // The API either uses a key or sends nothing, so every keyed call can be repeated.
         boolean isKeyed = caller.header(IdempotencyHeaders.KEY).isPresent();
         return access.addCorsHeaders(
-                isKeyed ? sent.with(IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime(receivedAt)) : sent,
+                isKeyed
+                        ? sent.with(IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime(receivedAt))
+                                .with(IdempotencyHeaders.KEY_USED, "1")
+                        : sent,
                 caller);
     }
 
@@ -297,13 +302,12 @@ public final class ApiDispatcher implements AutoCloseable {
         }
         EntityRef<E> receiver = OutsideCalls.keepingVersion(entity, operation.json(), json);
         resize(charge, json.length + cost.decodedBytes());
-        Function<Caller, ApiCall> callOf = sender ->
-                new ApiCall(node, sender, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch());
-        access.authorize(callOf.apply(caller));
+        ApiCall apiCall =
+                new ApiCall(node, caller, operation.type(), target.id(), RequestJson.bodyOf(request), target.isWatch());
+        access.authorize(apiCall);
         if (target.isWatch()) {
-            return respondWith(ApiResponse.stream(operation
-                    .watchEncoding()
-                    .eventsOf(receiver.watch(request), () -> checkAgain(http.caller(), caller, callOf))));
+            access.checkWatch(apiCall);
+            return respondWith(ApiResponse.stream(eventsOf(operation, receiver.watch(request), apiCall)));
         }
         Tracer.Parent parent = call.parent().get();
         Supplier<CompletionStage<Object>> ask;
@@ -319,32 +323,24 @@ public final class ApiDispatcher implements AutoCloseable {
         return () -> send(operation, target.id(), ask, call.gone());
     }
 
-    /** Runs the hooks for an open watch. Its query keeps the first context, so it cannot continue with another. */
-    private CompletionStage<Boolean> checkAgain(
-            Caller unauthenticated, Caller admitted, Function<Caller, ApiCall> callOf) {
+    /** A watch is not public if the application's own server has authenticated its caller. */
+    private ServerSentEvents eventsOf(Operation operation, Flow.Publisher<?> watch, ApiCall call) {
+        if (access.watchCheck() != null) {
+            return operation.watchEncoding().eventsOf(watch, () -> checkAgain(call));
+        }
+        ServerSentEvents events = operation.watchEncoding().eventsOf(watch, null);
+        return call.caller().principal().isPresent() ? events : events.withPublicAccess();
+    }
+
+    private CompletionStage<Boolean> checkAgain(ApiCall call) {
         CompletableFuture<Boolean> isAllowed = new CompletableFuture<>();
         threads.check(
                 () -> {
-                    Caller authenticated = access.authenticate(unauthenticated);
-                    Caller current = access.addContext(authenticated);
-                    access.authorize(callOf.apply(current));
-                    return current.context().equals(admitted.context())
-                            || differsOnlyByRequest(
-                                    admitted.context().asMap(),
-                                    current.context().asMap(),
-                                    access.addContext(authenticated).context().asMap());
+                    access.checkWatch(call);
+                    return true;
                 },
                 isAllowed);
         return isAllowed;
-    }
-
-    /** An entry that differs between two consecutive contexts, as a correlation id does, says nothing about access. */
-    private static boolean differsOnlyByRequest(
-            Map<String, String> admitted, Map<String, String> current, Map<String, String> next) {
-        return admitted.keySet().equals(current.keySet())
-                && current.entrySet().stream()
-                        .allMatch(entry -> entry.getValue().equals(admitted.get(entry.getKey()))
-                                || !entry.getValue().equals(next.get(entry.getKey())));
     }
 
     /** Sends an ask if there is room for its response, and converts the reply unless the caller has gone. */

@@ -160,7 +160,7 @@ public final class ConsoleRoutes {
 
     private static void addDataRoutes(Routes routes, String pathPrefix, Supplier<String> document) {
         routes.get(pathPrefix + "/state", request -> WebResponse.json(document.get()));
-        routes.events(pathPrefix + "/events", document);
+        routes.withPublicAccess().events(pathPrefix + "/events", document);
     }
 
     private static WebResponse htmlResponse(String html) {

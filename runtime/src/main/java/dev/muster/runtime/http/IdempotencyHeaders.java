@@ -26,6 +26,15 @@ public final class IdempotencyHeaders {
     /** The response header with the node's clock, in epoch milliseconds, by which a page dates its marked keys. */
     public static final String NODE_TIME = "Muster-Time-Ms";
 
+    /** The response header which shows that the handler has passed the key to an entity, so that a page may retry. */
+    public static final String KEY_USED = "Muster-Key-Used";
+
+    /** The response header which shows that a retry could take effect twice. A page of 439c92586 retries without it. */
+    public static final String KEY_IGNORED = "Muster-Key-Ignored";
+
+    /** The response header which shows that no handler has run, so that a page may retry. */
+    public static final String NOT_RUN = "Muster-Not-Run";
+
     public static final String MISSING_KEY = "this request requires an " + KEY + " header";
     public static final int MAX_KEY_CHARS = IdempotencyKey.MAX_LENGTH;
 

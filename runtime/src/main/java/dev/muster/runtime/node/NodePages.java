@@ -2,11 +2,13 @@ package dev.muster.runtime.node;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.membership.threads.ShutdownProgress;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.api.RejectionStatuses;
 import dev.muster.runtime.console.ConsoleRoutes;
+import dev.muster.runtime.coordination.NotAcquired;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Metric;
@@ -147,15 +149,28 @@ public final class NodePages {
         if (built == null) {
             BooleanSupplier hasStopped = ShutdownProgress.whenStopped(node.system())::isDone;
             built = NodeRoutes.create(
-                            token, HttpMemory.of(node.system()), RejectionStatuses.of(node.system()), hasStopped)
+                            token,
+                            HttpMemory.of(node.system()),
+                            RejectionStatuses.of(node.system()),
+                            hasStopped,
+                            NotAcquired.class::isInstance)
                     .limitStreams(maxStreams);
             Routes forOperators = NodeRoutes.forOperators(built);
             new StandardRoutes(hasStopped, node.membership(), node.readiness(), metrics).addTo(forOperators);
             applicationRoutes.accept(built);
             new AdminRoutes(node, hooks).addTo(forOperators);
             new ConsoleRoutes(node, hooks).addTo(forOperators);
+            requireSafe(built);
             routes = built;
         }
         return built;
+    }
+
+    private void requireSafe(Routes table) {
+        try {
+            AcceptedRisks.of(node.system().settings().config()).require(NodeRoutes.risksOf(table));
+        } catch (IllegalStateException refusal) {
+            throw new StartFailure(String.valueOf(refusal.getMessage()), refusal);
+        }
     }
 }

@@ -18,7 +18,6 @@ import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.bridge.CommittedStates;
-import dev.muster.sharding.foundation.subscription.NamedPublisher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,20 +71,14 @@ final class LocalView<R> {
     }
 
     LivePublisher<ViewPage<R>> watch(PageRequest request, List<String> includedIds) {
-        return new PageWatch<>(watches, tableName.text(), request, includedIds);
+        return new PageWatch<>(watches, request, includedIds);
     }
 
-    private record PageWatch<R>(
-            PageWatches<R> watches, String sourceName, PageRequest request, List<String> includedIds)
-            implements LivePublisher<ViewPage<R>>, NamedPublisher {
+    private record PageWatch<R>(PageWatches<R> watches, PageRequest request, List<String> includedIds)
+            implements LivePublisher<ViewPage<R>> {
         @Override
         public void subscribe(Flow.Subscriber<? super ViewPage<R>> subscriber) {
             watches.subscribe(request, includedIds, subscriber);
-        }
-
-        @Override
-        public Object sourceKey() {
-            return List.of(sourceName, request.describe());
         }
     }
 

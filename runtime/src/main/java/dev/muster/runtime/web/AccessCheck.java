@@ -4,34 +4,44 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.ScheduledTask;
 import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 
 /**
- * Decides at intervals whether an open stream may continue. It never refuses a client: the stream ends with {@code renew},
- * and the client's next request, which has its current credentials, is accepted or refused as usual.
- *
- * @param verdict starts one check. A failure, or no result within {@link #TIMEOUT}, counts as false
- * @param executor runs the check and ends the stream, both of which may call user code
+ * Decides whether a stream may open, and at intervals whether it may continue. An open stream is never refused: it ends
+ * with {@code renew}, and the client's next request, which has its current credentials, is accepted or refused as usual.
  */
-record AccessCheck(Callable<CompletionStage<Boolean>> verdict, Executor executor) {
-    static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(60);
-    static final Duration TIMEOUT = Duration.ofSeconds(30);
+@FunctionalInterface
+interface AccessCheck {
+    Duration DEFAULT_INTERVAL = Duration.ofSeconds(60);
+    Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);
+    /** Starts one check, and may block. A failure, or no result within {@link #TIMEOUT}, counts as false. */
+    CompletionStage<Boolean> start() throws Exception;
 
-    /** Returns a check that passes if both do. Both start on this check's executor. */
-    AccessCheck and(AccessCheck other) {
-        return new AccessCheck(() -> verdict.call().thenCombine(other.verdict.call(), Boolean::logicalAnd), executor);
+    static AccessCheck of(BooleanSupplier isAllowed) {
+        return () -> CompletableFuture.completedStage(isAllowed.getAsBoolean());
+    }
+
+    static HttpProblem refusal() {
+        return new HttpProblem(403, "the access check has refused this request");
+    }
+
+    /** Returns a check that passes if both do. */
+    default AccessCheck and(AccessCheck other) {
+        return () -> start().thenCombine(other.start(), Boolean::logicalAnd);
     }
 
     /** The checks of one stream. Thread safe. */
-    static final class Schedule {
+    final class Schedule {
+        private static final Logger LOG = OneLineLogger.of(ServerSentEvents.class);
+
         private final AccessCheck check;
+        private final Executor executor;
         private final Duration interval;
         private final Duration timeout;
         private final Runnable renew;
@@ -39,8 +49,10 @@ record AccessCheck(Callable<CompletionStage<Boolean>> verdict, Executor executor
         private volatile boolean isCanceled;
         private volatile ScheduledTask nextCheck = () -> {};
 
-        Schedule(AccessCheck check, Duration interval, Duration timeout, Runnable renew) {
+        /** The executor runs the check and ends the stream, both of which may call user code. */
+        Schedule(AccessCheck check, Executor executor, Duration interval, Duration timeout, Runnable renew) {
             this.check = check;
+            this.executor = executor;
             this.interval = interval;
             this.timeout = timeout;
             this.renew = renew;
@@ -50,7 +62,7 @@ record AccessCheck(Callable<CompletionStage<Boolean>> verdict, Executor executor
         void scheduleNext() {
             Duration delay = interval.minusNanos(ThreadLocalRandom.current().nextLong(interval.toNanos() / 4));
             // A steady flow of checks would keep all threads of the timer's own pool alive.
-            nextCheck = Platform.Real.INSTANCE.schedule(delay, check.executor(), this::startCheck);
+            nextCheck = Platform.Real.INSTANCE.schedule(delay, executor, this::startCheck);
             if (isCanceled) {
                 nextCheck.cancel();
             }
@@ -77,16 +89,15 @@ record AccessCheck(Callable<CompletionStage<Boolean>> verdict, Executor executor
                 if (Boolean.TRUE.equals(isAllowed)) {
                     scheduleNext();
                 } else {
-                    check.executor().execute(renew);
+                    executor.execute(renew);
                 }
             });
-            check.executor().execute(() -> caller.run(() -> decide(result)));
+            executor.execute(() -> caller.run(() -> decide(result)));
         }
 
         private void decide(CompletableFuture<Boolean> result) {
             try {
-                Object unused = check.verdict()
-                        .call()
+                Object unused = check.start()
                         .whenComplete((isAllowed, failure) -> result.complete(failure == null && isAllowed));
             } catch (HttpProblem refusal) {
                 result.complete(false);

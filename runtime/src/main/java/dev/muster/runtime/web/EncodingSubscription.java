@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -72,8 +73,9 @@ final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscr
     }
 
     /** Ends the stream with {@code renew} once a check does not pass. Call this before {@link #start}. */
-    void checkAccess(AccessCheck check, Duration interval) {
-        AccessCheck.Schedule schedule = new AccessCheck.Schedule(check, interval, AccessCheck.TIMEOUT, this::renew);
+    void checkAccess(AccessCheck check, Executor pool, Duration interval) {
+        AccessCheck.Schedule schedule =
+                new AccessCheck.Schedule(check, pool, interval, AccessCheck.TIMEOUT, this::renew);
         checks = schedule;
         schedule.scheduleNext();
     }

@@ -12,6 +12,7 @@ import dev.muster.sharding.foundation.json.FailureProblem;
 import dev.muster.sharding.foundation.request.UnkeyedAsk;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 
 /**
@@ -19,9 +20,11 @@ import org.slf4j.Logger;
  *
  * @param rejectionStatuses the statuses that the codes of rejections have in the API
  * @param hasNodeStopped whether the node has stopped. Its server can outlast it, as after a downing
+ * @param isLockBusy recognizes the failure to acquire a lock, whose package depends on this one
  */
-record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier hasNodeStopped) {
-    static final ErrorResponses WITHOUT_NODE = new ErrorResponses(Map.of(), () -> false);
+record ErrorResponses(
+        Map<String, Integer> rejectionStatuses, BooleanSupplier hasNodeStopped, Predicate<Throwable> isLockBusy) {
+    static final ErrorResponses WITHOUT_NODE = new ErrorResponses(Map.of(), () -> false, failure -> false);
 
     private static final Logger LOG = OneLineLogger.of(HttpCall.class);
     private static final int MAX_DETAIL_CHARS = 1000;
@@ -33,7 +36,7 @@ record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier ha
      *     effect, and status 503 would invite a proxy to repeat it
      */
     WebResponse of(Throwable thrown, WebRequest request, boolean hadNodeStopped) {
-        boolean isKeyed = ((RequestHeaders) request.headers()).hasReadKey();
+        boolean isKeyed = ((RequestHeaders) request.headers()).isProtectedByKey();
         if (thrown instanceof HttpProblem problem) {
             return WebResponse.problem(problem.status(), String.valueOf(problem.getMessage()));
         } else if (thrown instanceof IllegalArgumentException) {
@@ -46,6 +49,8 @@ record ErrorResponses(Map<String, Integer> rejectionStatuses, BooleanSupplier ha
         } else if (FailureProblem.unwrap(thrown) instanceof ViewUnavailable) {
             return WebResponse.problem(503, "the list is temporarily unavailable")
                     .with("Retry-After", "1");
+        } else if (isLockBusy.test(FailureProblem.unwrap(thrown))) {
+            return WebResponse.problem(503, "a lock is temporarily unavailable").with("Retry-After", "1");
         } else if (FailureProblem.unwrap(thrown) instanceof EntityException failure) {
             FailureProblem problem = FailureProblem.of(
                     failure,

@@ -8,6 +8,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -53,10 +54,12 @@ public final class EventEncoding {
     /**
      * Returns the events for a watch in this encoding.
      *
-     * @param isStillAllowed checks the client's access again, without blocking
+     * @param isStillAllowed repeats the check that the client has passed, without blocking; null if there is none
      */
-    public ServerSentEvents eventsOf(Flow.Publisher<?> watch, Callable<CompletionStage<Boolean>> isStillAllowed) {
-        return new ServerSentEvents(watch, null, this).checkedBy(new AccessCheck(isStillAllowed, Runnable::run));
+    public ServerSentEvents eventsOf(
+            Flow.Publisher<?> watch, @Nullable Callable<CompletionStage<Boolean>> isStillAllowed) {
+        ServerSentEvents events = new ServerSentEvents(watch, null, this);
+        return isStillAllowed == null ? events : events.withPassedCheck(isStillAllowed::call);
     }
 
     ServerSentEvent encodeElement(Object element) {

@@ -7,6 +7,7 @@ import dev.muster.runtime.http.Response;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.sharding.foundation.json.FailureProblem;
+import dev.muster.sharding.foundation.request.UnkeyedAsk;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Map;
@@ -163,6 +164,12 @@ final class HttpCall {
         return token == null ? null : () -> token.findRejection(authorization).isEmpty();
     }
 
+    /** Returns the route's check of this request, or null if it has none. */
+    @Nullable
+    AccessCheck accessCheck() {
+        return route().access().checkOf(Objects.requireNonNull(request));
+    }
+
     boolean isAsync() {
         return route().kind() == Routes.Kind.ASYNC;
     }
@@ -198,6 +205,7 @@ final class HttpCall {
         handlerStartedAt = Instant.now();
         CompletableFuture<@Nullable WebResponse> result = new CompletableFuture<>();
         try {
+            route().access().requireAllowed(Objects.requireNonNull(request));
             Object unused = Objects.requireNonNull(
                             route().handler().handle(Objects.requireNonNull(request)), "the handler returned null")
                     .whenComplete((response, failure) -> {
@@ -233,7 +241,11 @@ final class HttpCall {
     Flow.@Nullable Publisher<ServerSentEvent> openEvents(StreamRoute stream, Executor pool) {
         WebRequest parsed = Objects.requireNonNull(request);
         try {
-            return responder.ended().isDone() ? null : stream.source().open(parsed, responder.isOnSocket(), pool);
+            if (responder.ended().isDone()) {
+                return null;
+            }
+            route().access().requireAllowed(parsed);
+            return stream.source().open(parsed, responder.isOnSocket(), pool);
         } catch (Throwable thrown) {
             sendFailure(thrown, parsed);
             return null;
@@ -243,6 +255,9 @@ final class HttpCall {
     private void sendFailure(Throwable thrown, WebRequest parsed) {
         WebResponse response;
         try {
+            if (UnkeyedAsk.marks(FailureProblem.unwrap(thrown))) {
+                ((RequestHeaders) parsed.headers()).setProtectedByKey(false);
+            }
             response = routes.errors().of(thrown, parsed, hadNodeStopped);
         } catch (RuntimeException | StackOverflowError unprintable) { // The exception's own methods are user code.
             response = WebResponse.problem(500, "the request failed");
@@ -277,16 +292,22 @@ final class HttpCall {
     private WebResponse addKeyHeaders(WebResponse response) {
         Instant startedAt = handlerStartedAt;
         if (startedAt == null) {
+            return markNotRun(response, head);
+        } else if (head.header(IdempotencyHeaders.KEY).isEmpty()) {
             return response;
         }
-        RequestHeaders headers =
-                (RequestHeaders) Objects.requireNonNull(request).headers();
-        if (headers.hasReadKey()) {
-            return withExposed(response, IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime(startedAt));
+        WebResponse dated = withExposed(response, IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime(startedAt));
+        if (((RequestHeaders) Objects.requireNonNull(request).headers()).isProtectedByKey()) {
+            return withExposed(dated, IdempotencyHeaders.KEY_USED, "1");
         }
-        return response.status() >= 400 && headers.hasUnreadKey()
-                ? withExposed(response, "Muster-Key-Ignored", "1")
-                : response;
+        return response.status() >= 400 ? withExposed(dated, IdempotencyHeaders.KEY_IGNORED, "1") : dated;
+    }
+
+    /** Lets a page repeat a call that has been turned away before its handler could run. */
+    static WebResponse markNotRun(WebResponse refusal, @Nullable RequestHead head) {
+        return head != null && head.header(IdempotencyHeaders.KEY).isPresent()
+                ? withExposed(refusal, IdempotencyHeaders.NOT_RUN, "1")
+                : refusal;
     }
 
     private static WebResponse withExposed(WebResponse response, String name, String value) {

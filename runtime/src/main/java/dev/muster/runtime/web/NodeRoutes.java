@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.membership.risk.Risk;
 import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.memory.HttpMemory;
@@ -7,6 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +19,12 @@ public final class NodeRoutes {
 
     /** Returns an empty table whose {@linkplain Routes#withToken protected routes} require the token. */
     public static Routes create(
-            WebToken token, HttpMemory memory, Map<String, Integer> rejectionStatuses, BooleanSupplier hasNodeStopped) {
-        return new Routes(token, memory, new ErrorResponses(rejectionStatuses, hasNodeStopped));
+            WebToken token,
+            HttpMemory memory,
+            Map<String, Integer> rejectionStatuses,
+            BooleanSupplier hasNodeStopped,
+            Predicate<Throwable> isLockBusy) {
+        return new Routes(token, memory, new ErrorResponses(rejectionStatuses, hasNodeStopped, isLockBusy));
     }
 
     /**
@@ -44,6 +50,11 @@ public final class NodeRoutes {
      */
     public static Routes forOperators(Routes routes) {
         return routes.forOperators();
+    }
+
+    /** Returns the reasons why a node must not serve a table. */
+    public static List<Risk> risksOf(Routes routes) {
+        return routes.risks();
     }
 
     /** Returns the detail of the response to a request whose {@code Host} header is not accepted. */

@@ -114,8 +114,20 @@ final class OpenStreams {
             stopWhenUnauthorized(writer, isAuthorized);
         }
         if (route.isSnapshot()) {
+            AccessCheck check = call.accessCheck();
+            if (check != null) {
+                stopWhenRefused(writer, check);
+            }
             onSnapshotsOpened.run();
         }
+    }
+
+    /** Other streams schedule their own checks, because they end with {@code renew}. */
+    private void stopWhenRefused(EventWriter writer, AccessCheck check) {
+        AccessCheck.Schedule checks =
+                new AccessCheck.Schedule(check, pool(), TOKEN_CHECK_INTERVAL, AccessCheck.TIMEOUT, writer::stop);
+        checks.scheduleNext();
+        Object unused = writer.canceled().thenRun(checks::cancel);
     }
 
     /** Replacing the token also ends open streams. */

@@ -12,12 +12,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unmodifiable headers of a {@link WebRequest}, which record whether its handler has read the idempotency key.
+ * The unmodifiable headers of a {@link WebRequest}, which record whether its handler has used the idempotency key.
  *
  * <p>An open stream keeps its request for the access checks, so the headers are in arrays, which are small.
  */
 final class RequestHeaders extends AbstractMap<String, String> {
-    private static final String KEY = IdempotencyHeaders.KEY;
 
     private static final String LAST_EVENT_ID = "Last-Event-ID";
 
@@ -27,8 +26,7 @@ final class RequestHeaders extends AbstractMap<String, String> {
     private final String[] values;
     private final @Nullable String lastEventId;
     private final Instant receivedAt = Instant.now();
-    private volatile boolean wasKeyRead;
-    private volatile boolean wasRead;
+    private volatile boolean isProtectedByKey;
 
     RequestHeaders(Map<String, String> headers) {
         Map<String, String> ignoringCase = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -68,24 +66,17 @@ final class RequestHeaders extends AbstractMap<String, String> {
         return name.equals(LAST_EVENT_ID) ? lastEventId : find(name);
     }
 
-    boolean wasRead() {
-        return wasRead;
+    /** Returns whether the handler has passed the key to an entity, and has not failed in a way that no key covers. */
+    boolean isProtectedByKey() {
+        return isProtectedByKey;
     }
 
-    boolean hasReadKey() {
-        return wasKeyRead && containsKey(KEY);
-    }
-
-    boolean hasUnreadKey() {
-        return !wasKeyRead && containsKey(KEY);
+    void setProtectedByKey(boolean isProtected) {
+        isProtectedByKey = isProtected;
     }
 
     @Override
     public @Nullable String get(Object name) {
-        wasRead = true;
-        if (name instanceof String text && text.equalsIgnoreCase(KEY)) {
-            wasKeyRead = true;
-        }
         return find(name);
     }
 
@@ -96,7 +87,7 @@ final class RequestHeaders extends AbstractMap<String, String> {
 
     @Override
     public Set<Map.Entry<String, String>> entrySet() {
-        wasRead = true;
+
         Map<String, String> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         for (int index = 0; index < names.length; index++) {
             copy.put(names[index], values[index]);

@@ -106,7 +106,7 @@ final class RouteService implements HttpService {
             case NO_MEMORY -> HttpCall.NO_ROOM_FOR_BODY;
             case TOO_MANY_CONNECTIONS -> unavailable(detail);
         };
-        return site.finish(response, head);
+        return site.finish(HttpCall.markNotRun(response, head), head);
     }
 
     @Override

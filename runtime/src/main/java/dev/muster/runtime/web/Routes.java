@@ -1,7 +1,7 @@
 package dev.muster.runtime.web;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.Internal;
+import dev.muster.membership.risk.Risk;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.memory.RequestBodies;
@@ -17,10 +17,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The routing table of a web server. A node passes one to the callback of {@code Node.Builder.web}:
@@ -37,7 +37,7 @@ import org.slf4j.Logger;
  * <p>This class is not thread safe. Add all routes from one thread, before the server starts.
  */
 public final class Routes {
-    private static final Logger LOG = OneLineLogger.of(Routes.class);
+
     private static final String POLICY_HEADER = "Content-Security-Policy";
 
     private final List<Route> routes;
@@ -46,7 +46,8 @@ public final class Routes {
     private final WebToken token;
     private final HttpMemory memory;
     private final ErrorResponses errors;
-    private final boolean needsToken;
+    private final List<Risk> risks;
+    private final RouteAccess access;
     private final boolean isForOperators;
     private final @Nullable String securityPolicy;
 
@@ -61,7 +62,17 @@ public final class Routes {
     }
 
     Routes(WebToken token, HttpMemory memory, ErrorResponses errors) {
-        this(new ArrayList<>(), new ArrayList<>(), new StreamLimit(), token, memory, errors, false, false, null);
+        this(
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new StreamLimit(),
+                token,
+                memory,
+                errors,
+                new ArrayList<>(),
+                RouteAccess.UNDECLARED,
+                false,
+                null);
     }
 
     private Routes(
@@ -71,7 +82,8 @@ public final class Routes {
             WebToken token,
             HttpMemory memory,
             ErrorResponses errors,
-            boolean needsToken,
+            List<Risk> risks,
+            RouteAccess access,
             boolean isForOperators,
             @Nullable String securityPolicy) {
         this.securityPolicy = securityPolicy;
@@ -81,7 +93,8 @@ public final class Routes {
         this.token = token;
         this.memory = memory;
         this.errors = errors;
-        this.needsToken = needsToken;
+        this.risks = risks;
+        this.access = access;
         this.isForOperators = isForOperators;
     }
 
@@ -91,7 +104,35 @@ public final class Routes {
      * token. Routes that are added to this object directly are not affected.
      */
     public Routes withToken() {
-        return new Routes(routes, streams, streamLimit, token, memory, errors, true, isForOperators, securityPolicy);
+        return view(access.withToken(), isForOperators, securityPolicy);
+    }
+
+    /**
+     * Returns a view of this table whose added routes serve only requests that pass a check, in addition to any that this
+     * view has. Other requests get status 403, and their handler does not run.
+     *
+     * <pre>{@code
+     * routes.withAccessCheck(request -> sessions.isSignedIn(request.header("Cookie"))).events("/prices", prices);
+     * }</pre>
+     *
+     * <p>For an open stream, the check is repeated with the original request {@linkplain
+     * ServerSentEvents#withAccessCheckEvery about once a minute}. Once it returns false, fails or takes 30 seconds, the
+     * stream ends, and the client reconnects with its current credentials.
+     *
+     * @param isAllowed must be thread safe and have no side effects. It may block, and throw {@link HttpProblem} to
+     *     choose the status
+     */
+    public Routes withAccessCheck(Predicate<WebRequest> isAllowed) {
+        Objects.requireNonNull(isAllowed, "the check must not be null");
+        return view(access.withCheck(isAllowed), isForOperators, securityPolicy);
+    }
+
+    /**
+     * Returns a view of this table whose added streams need no access check, because everyone who can reach the server
+     * may receive them. This removes neither a check nor the token from a view that has one.
+     */
+    public Routes withPublicAccess() {
+        return view(access.asPublic(), isForOperators, securityPolicy);
     }
 
     /**
@@ -105,11 +146,21 @@ public final class Routes {
     public Routes withContentSecurityPolicy(String policy) {
         String checked =
                 WebResponse.noContent().with(POLICY_HEADER, policy).headers().get(POLICY_HEADER);
-        return new Routes(routes, streams, streamLimit, token, memory, errors, needsToken, isForOperators, checked);
+        return view(access, isForOperators, checked);
     }
 
     Routes forOperators() {
-        return new Routes(routes, streams, streamLimit, token, memory, errors, needsToken, true, securityPolicy);
+        return view(access, /* servesOperators= */ true, securityPolicy);
+    }
+
+    private Routes view(RouteAccess newAccess, boolean servesOperators, @Nullable String policy) {
+        return new Routes(
+                routes, streams, streamLimit, token, memory, errors, risks, newAccess, servesOperators, policy);
+    }
+
+    /** Returns the reasons why a node must not serve this table. */
+    List<Risk> risks() {
+        return List.copyOf(risks);
     }
 
     HttpMemory memory() {
@@ -178,10 +229,12 @@ public final class Routes {
     }
 
     /**
-     * Adds a route that streams a watch, the events of an entity or a topic to browsers, and returns this table.
+     * Adds a route that streams a watch, the events of an entity or a topic to browsers, and returns this table. Call
+     * it on the result of {@link #withAccessCheck}, {@link #withToken} or {@link #withPublicAccess}; otherwise the node
+     * does not start.
      *
      * <pre>{@code
-     * routes.events("/orders/{id}/status", request -> ServerSentEvents.of(
+     * routes.withPublicAccess().events("/orders/{id}/status", request -> ServerSentEvents.of(
      *         node.entity(Order.class, request.parameter("id")).watch(new Order.GetStatus())));
      * }</pre>
      *
@@ -193,23 +246,20 @@ public final class Routes {
     public Routes events(String path, EventsHandler handler) {
         StreamRoute.Source source = (request, isOnSocket, pool) -> {
             ServerSentEvents events = Objects.requireNonNull(handler.open(request), "the handler returned null");
-            AccessCheck check = new AccessCheck(
-                    () -> CompletableFuture.completedStage(events.hasSameSourceAs(handler.open(request))), pool);
+            AccessCheck check = access.checkOf(request);
             StreamClient client = new StreamClient(
                     ((RequestHeaders) request.headers())::getOriginal,
                     name -> request.query(name).orElse(null));
-            // A check would renew such a stream each time, and it cannot resume.
-            boolean isExempt = events.hasOwnPublisher()
-                    && !events.hasOwnCheckInterval()
-                    && !((RequestHeaders) request.headers()).wasRead();
-            return client.open(isExempt ? events : events.checkedBy(check), isOnSocket);
+            return client.open(
+                    check == null ? events.withPublicAccess() : events.withPassedCheck(check), isOnSocket, pool);
         };
         return addStreamRoute(path, new StreamRoute(source, false, new AtomicLong()));
     }
 
     /**
      * Adds a route that serves server-sent events. Each client receives the supplier's value as an event named
-     * {@code snapshot} when it connects, and again whenever the value changes.
+     * {@code snapshot} when it connects, and again whenever the value changes. Its access must be declared as for
+     * {@link #events(String, EventsHandler)}, and is checked every five seconds.
      *
      * @param snapshot supplies the current state and should return quickly. It is called on a background thread when a
      *     client connects, and polled five times per second while any client is connected.
@@ -270,6 +320,12 @@ public final class Routes {
 
     /** The route's ordinary handler serves only HEAD requests. */
     private Routes addStreamRoute(String path, StreamRoute stream) {
+        if (!access.isDeclared()) {
+            risks.add(
+                    Risk.unacceptable("the stream [" + path + "] has no access check, so it could outlast its client's"
+                            + " access; add it with routes.withAccessCheck(request -> ...).events(...), or with"
+                            + " routes.withPublicAccess().events(...) if everyone may receive it"));
+        }
         return addRoute(
                 "GET",
                 path,
@@ -294,14 +350,18 @@ public final class Routes {
                 stream,
                 securityPolicy,
                 isForOperators,
-                needsToken ? token : null);
+                access.needsToken() ? token : null,
+                access);
         if (!isForOperators) {
             findShadow(added)
-                    .ifPresent(earlier -> LOG.warn(
-                            "The route [{} {}] can never be reached, because the earlier route [{}] matches all its paths",
-                            method,
-                            path,
-                            String.join("/", earlier.segments())));
+                    .ifPresent(
+                            earlier -> risks.add(
+                                    new Risk(
+                                            "hidden-routes",
+                                            "the route [" + method + " " + path
+                                                    + "] can never be reached, because the earlier route ["
+                                                    + String.join("/", earlier.segments())
+                                                    + "] would serve all its requests, without its checks; add it before that route, or give it another path")));
         }
         routes.add(added);
         return this;
@@ -397,7 +457,8 @@ public final class Routes {
             @Nullable StreamRoute stream,
             @Nullable String securityPolicy,
             boolean isForOperators,
-            @Nullable WebToken token) {
+            @Nullable WebToken token,
+            RouteAccess access) {
         boolean isProbe() {
             return kind == Kind.PROBE;
         }

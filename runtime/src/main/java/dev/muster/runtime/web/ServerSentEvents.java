@@ -12,12 +12,14 @@ import dev.muster.sharding.foundation.subscription.PositionedFeed;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch, the events of an entity, a topic, presence or a replicated value, as server-sent events for a browser. It is
- * independent of any web framework: return it from a route, or pass what {@link #open} publishes to your own server.
+ * A watch, the events of an entity, a topic, presence or a replicated value, as server-sent events for a browser. Return
+ * it from a {@linkplain Routes#events(String, EventsHandler) route} or a Spring controller.
  *
  * <pre>{@code
  * ServerSentEvents.of(node.entity(Order.class, id).watch(new Order.GetStatus()))
@@ -55,25 +57,19 @@ public final class ServerSentEvents {
     private final @Nullable Feed<?> resumable;
 
     private final EventEncoding encoding;
-    private final @Nullable AccessCheck check;
-    private final @Nullable Duration checkInterval;
+    private final StreamAccess access;
 
     private ServerSentEvents(Flow.Publisher<?> source, @Nullable Feed<?> resumable) {
         this(source, resumable, EventEncoding.DEFAULT);
     }
 
     ServerSentEvents(Flow.Publisher<?> source, @Nullable Feed<?> resumable, EventEncoding encoding) {
-        this(source, resumable, encoding, null, null);
+        this(source, resumable, encoding, StreamAccess.UNDECLARED);
     }
 
     private ServerSentEvents(
-            Flow.Publisher<?> source,
-            @Nullable Feed<?> resumable,
-            EventEncoding encoding,
-            @Nullable AccessCheck check,
-            @Nullable Duration checkInterval) {
-        this.check = check;
-        this.checkInterval = checkInterval;
+            Flow.Publisher<?> source, @Nullable Feed<?> resumable, EventEncoding encoding, StreamAccess access) {
+        this.access = access;
         this.encoding = encoding;
         this.source = Objects.requireNonNull(source, "the publisher must not be null");
         this.resumable = resumable;
@@ -218,14 +214,41 @@ public final class ServerSentEvents {
     }
 
     /**
-     * Returns these events with another maximum time between two access checks of an open stream. A node checks by {@linkplain EventsHandler#open running the route again}. Spring checks the request's session instead. After this call, a Spring controller's stream without a session ends with {@code renew} at each interval, for every client and publisher. A server that calls {@link #open} itself must do its own checks.
+     * Returns these events with an access check, in addition to any others. It runs before the first event, where false
+     * gives status 403, and then about once a minute, where false or a failure ends the stream with {@code renew}.
+     *
+     * <pre>{@code
+     * ServerSentEvents.of(order.watch(new Order.GetStatus())).withAccessCheck(() -> tokens.mayRead(token, id))
+     * }</pre>
+     *
+     * <p>A Spring controller's stream needs this or {@link #withPublicAccess}, unless its request has a session. A node's
+     * route declares its access with {@link Routes#withAccessCheck}, and may add this check.
+     *
+     * @param isAllowed must have no side effects. It may block for up to 30 seconds, and throw {@link HttpProblem} to
+     *     choose the status. It runs on any thread, so it must not depend on thread-local state
+     */
+    public ServerSentEvents withAccessCheck(BooleanSupplier isAllowed) {
+        return withAccess(access.withCheck(Objects.requireNonNull(isAllowed, "the check must not be null")));
+    }
+
+    /**
+     * Declares that a client that has opened these events in a Spring controller may keep receiving them. This removes
+     * no check, and the stream still ends with the request's session.
+     */
+    public ServerSentEvents withPublicAccess() {
+        return withAccess(access.asPublic());
+    }
+
+    /**
+     * Returns these events with another maximum time between two access checks of an open stream. It applies to their
+     * own checks, to those of their route, and to Spring's check of the session.
      *
      * @param interval 1 ms to 100 days; one minute by default
      * @throws IllegalArgumentException if the interval is out of range
      */
     public ServerSentEvents withAccessCheckEvery(Duration interval) {
         requireInRange("the interval", interval, Duration.ofMillis(1));
-        return new ServerSentEvents(source, resumable, encoding, check, interval);
+        return withAccess(access.withInterval(interval));
     }
 
     private static void requireInRange(String name, Duration value, Duration min) {
@@ -234,37 +257,21 @@ public final class ServerSentEvents {
         }
     }
 
-    boolean hasOwnCheckInterval() {
-        return checkInterval != null;
+    StreamAccess access() {
+        return access;
     }
 
-    ServerSentEvents checkedBy(AccessCheck newCheck) {
-        return new ServerSentEvents(source, resumable, encoding, newCheck, checkInterval);
+    /** Adds a check that the request has already passed. */
+    ServerSentEvents withPassedCheck(AccessCheck check) {
+        return withAccess(access.withPassedCheck(check));
     }
 
-    ServerSentEvents alsoCheckedBy(AccessCheck other) {
-        return checkedBy(check == null ? other : check.and(other));
+    private ServerSentEvents withAccess(StreamAccess newAccess) {
+        return new ServerSentEvents(source, resumable, encoding, newAccess);
     }
 
     private ServerSentEvents withSource(SharedSubscription.Source shared) {
-        return new ServerSentEvents(shared, null, encoding, check, checkInterval);
-    }
-
-    boolean hasOwnPublisher() {
-        return !(source instanceof SharedSubscription.Source) && named() == null;
-    }
-
-    /** A route may have registered a new publisher of its own in place of this one, which would then fall silent. */
-    boolean hasSameSourceAs(ServerSentEvents other) {
-        return Objects.equals(sourceKey(), other.sourceKey());
-    }
-
-    private Object sourceKey() {
-        if (source instanceof SharedSubscription.Source shared) {
-            return shared.data(); // Not the seat, because a route may give each guest a random key.
-        }
-        NamedPublisher named = named();
-        return named == null ? source : named.sourceKey();
+        return new ServerSentEvents(shared, null, encoding, access);
     }
 
     private @Nullable NamedPublisher named() {
@@ -293,18 +300,20 @@ public final class ServerSentEvents {
      */
     @Internal
     public Flow.Publisher<ServerSentEvent> open(@Nullable String lastEventId) {
-        return open(lastEventId, SourceMarks.Frequency.NEVER);
+        return open(lastEventId, SourceMarks.Frequency.NEVER, Runnable::run);
     }
 
-    Flow.Publisher<ServerSentEvent> open(@Nullable String lastEventId, SourceMarks.Frequency marking) {
+    Flow.Publisher<ServerSentEvent> open(
+            @Nullable String lastEventId, SourceMarks.Frequency marking, Executor checkPool) {
         NamedPublisher named = resumable == null ? null : named();
         String name = named == null ? null : SourceMarks.digest(named.sourceName());
         Start start = findStart(lastEventId, name);
         return subscriber -> {
             EncodingSubscription stream = new EncodingSubscription(
                     subscriber, encoding, start.lastSeen(), floor(), new SourceMarks(name, marking));
+            AccessCheck check = access.whileOpen();
             if (check != null) {
-                stream.checkAccess(check, Objects.requireNonNullElse(checkInterval, AccessCheck.DEFAULT_INTERVAL));
+                stream.checkAccess(check, checkPool, access.interval());
             }
             stream.start(start.values(), start.gap());
         };

@@ -1,7 +1,6 @@
 package dev.muster.runtime.web;
 
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
@@ -15,34 +14,31 @@ import org.jspecify.annotations.Nullable;
  * @param query returns a query parameter, or null
  */
 public record StreamClient(Function<String, @Nullable String> headers, Function<String, @Nullable String> query) {
+    /** Returns whether {@link #openInSession} calls a check of the application, and so may block. */
+    public static boolean mayBlock(ServerSentEvents events) {
+        return events.access().beforeOpening() != null;
+    }
+
     /**
-     * Opens a stream whose request cannot be run again, because a web framework's filters have checked it. A session is checked in place, because a repeated request would keep it from expiring.
+     * Opens a stream in a web framework, where it also ends with the request's session.
      *
      * @param sessionCheck returns whether the request's session is unchanged; null if it has none
+     * @throws HttpProblem if a check refuses the client
+     * @throws IllegalStateException if the stream has no check and is not public
      */
-    public Flow.Publisher<ServerSentEvent> openBehindFilters(
-            ServerSentEvents events,
-            boolean hasPrincipal,
-            @Nullable Callable<CompletionStage<Boolean>> sessionCheck,
-            Executor pool) {
-        ServerSentEvents checked = events;
-        if (sessionCheck != null) {
-            checked = events.alsoCheckedBy(new AccessCheck(sessionCheck, pool));
-        } else if (mustRenew(events, hasPrincipal)) {
-            checked = events.checkedBy(new AccessCheck(() -> CompletableFuture.completedStage(false), pool));
-        }
-        return open(checked, /* isOnSocket= */ false);
+    public Flow.Publisher<ServerSentEvent> openInSession(
+            ServerSentEvents events, @Nullable Callable<CompletionStage<Boolean>> sessionCheck, Executor pool) {
+        return open(
+                sessionCheck == null ? events : events.withPassedCheck(sessionCheck::call),
+                /* isOnSocket= */ false,
+                pool);
     }
 
-    /** A program may not reconnect, and an application's own publisher would start over. */
-    boolean mustRenew(ServerSentEvents events, boolean hasPrincipal) {
-        return events.hasOwnCheckInterval() || (hasPrincipal && isBrowser() && !events.hasOwnPublisher());
-    }
-
-    Flow.Publisher<ServerSentEvent> open(ServerSentEvents events, boolean isOnSocket) {
+    Flow.Publisher<ServerSentEvent> open(ServerSentEvents events, boolean isOnSocket, Executor pool) {
+        events.access().requireAllowed();
         // A WebSocket notices a silent client by itself.
         ServerSentEvents served = isOnSocket ? events : RetryStream.withRenewals(events, headers.apply("Accept"));
-        return served.open(lastEventId(), marking());
+        return served.open(lastEventId(), marking(), pool);
     }
 
     /** A page cannot set the header on a new {@code EventSource}. The script sends the source in a parameter of its own. */

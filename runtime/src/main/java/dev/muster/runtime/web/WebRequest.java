@@ -62,11 +62,16 @@ public record WebRequest(
      * time of the first attempt as the HTTP API does. The key belongs to the contents and the context of its first
      * request, so put the user into the {@linkplain EntityRef#withContext context}.
      *
+     * <p>{@code call} retries a failure only if the handler has called this method. Reading the header does not count.
+     *
      * @throws HttpProblem with status 400 if the request has no valid key
      * @throws IllegalStateException if the entity type stores nothing
      */
     public <E extends Entity<E>> OnceRef<E> once(EntityRef<E> entity) {
-        return OutsideCalls.once(entity, ((RequestHeaders) headers).requireKey(), null);
+        RequestHeaders keyed = (RequestHeaders) headers;
+        OnceRef<E> reference = OutsideCalls.once(entity, keyed.requireKey(), null);
+        keyed.setProtectedByKey(true);
+        return reference;
     }
 
     /** Omits the headers, because they may contain credentials. */

@@ -8,9 +8,11 @@ import static dev.muster.runtime.api.ShopApi.request;
 import static dev.muster.runtime.api.ShopApi.send;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.CapturedLog;
+import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.api.ShopApi.Purchase;
 import dev.muster.runtime.api.ShopApi.Till;
@@ -211,27 +213,40 @@ class ApiAccessTest {
     }
 
     @Test
-    void a_watch_ends_when_its_hook_no_longer_allows_it() {
-        AtomicInteger checks = new AtomicInteger();
-
-        awaitRenewal(shop.open("", rules -> rules.authorize(call -> checks.incrementAndGet() < 4)));
-
-        assertThat(checks).hasValue(4);
-    }
-
-    @Test
-    void a_watch_ends_when_its_context_has_changed() {
+    void a_watch_repeats_only_its_check_and_ends_when_that_refuses() {
+        AtomicInteger hookRuns = new AtomicInteger();
         AtomicInteger checks = new AtomicInteger();
 
         awaitRenewal(shop.open(
                 "",
-                rules -> rules.requestContext(
-                        caller -> RequestContext.of("role", checks.incrementAndGet() < 4 ? "admin" : "guest")
-                                .with("correlation", "c" + checks))));
+                rules -> rules.authenticate(caller -> Optional.of("ann" + hookRuns.incrementAndGet()))
+                        .requestContext(caller -> RequestContext.of("run", "r" + hookRuns.incrementAndGet()))
+                        .authorize(call -> hookRuns.incrementAndGet() > 0)
+                        .checkWatches(call -> call.caller().principal().equals(Optional.of("ann1"))
+                                && checks.incrementAndGet() < 4)));
 
-        assertThat(checks)
-                .as("one run to open the watch, and two for each check")
-                .hasValue(5);
+        assertThat(checks).hasValue(4);
+        assertThat(hookRuns).hasValue(3);
+    }
+
+    @Test
+    void a_watch_does_not_open_if_its_check_refuses() {
+        ApiHandler api = shop.open("", rules -> rules.checkWatches(call -> false));
+
+        ApiResponse response = send(api, new ApiRequest("GET", "/entities/Till/w/Get/watch", "", caller(), new byte[0]))
+                .join();
+
+        assertProblem(response, ProblemType.FORBIDDEN);
+    }
+
+    @Test
+    void a_node_does_not_start_with_hooks_and_unchecked_watches() {
+        Node.Builder builder = Node.named("unchecked")
+                .entity(ShopApi.Till.class, ShopApi.Till::new)
+                .api(api -> api.exposeQueries(ShopApi.Till.class, ShopApi.Till.Get.class)
+                        .authorize(call -> true));
+
+        assertThatThrownBy(builder::start).isInstanceOf(StartFailure.class).hasMessageContaining("api.checkWatches(");
     }
 
     private static void awaitRenewal(ApiHandler api) {

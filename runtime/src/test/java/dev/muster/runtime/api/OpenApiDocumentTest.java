@@ -71,6 +71,7 @@ class OpenApiDocumentTest {
                 .api(api -> api.describedAs("Warehouse", "2.1")
                         .expose(Shelf.class, Shelf.Put.class)
                         .exposeQueries(Shelf.class, Shelf.Count.class)
+                        .checkWatches(call -> true)
                         .authenticate(caller -> caller.header("Authorization")))
                 .start();
         document = new ObjectMapper().readTree(send("GET", "Authorization").body());

@@ -179,10 +179,17 @@ final class ShopApi implements AutoCloseable {
     ApiDispatcher create(String settings, Duration hookTimeout, Consumer<Api> rules) {
         ApiDispatcher dispatcher = new ApiDispatcher(
                 node,
-                ApiDefinition.create(List.of(ShopApi::expose, rules), configWith(settings), PROTOCOL),
+                ApiDefinition.create(
+                        List.of(ShopApi::expose, rules, ShopApi::letWatchesContinue), configWith(settings), PROTOCOL),
                 hookTimeout);
         dispatchers.add(dispatcher);
         return dispatcher;
+    }
+
+    private static void letWatchesContinue(Api api) {
+        if (api.accessPolicy().hasHooks() && api.accessPolicy().watchCheck() == null) {
+            api.checkWatches(call -> true);
+        }
     }
 
     ApiHandler open(String settings, Consumer<Api> rules) {

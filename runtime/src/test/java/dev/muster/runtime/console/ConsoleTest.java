@@ -309,10 +309,11 @@ class ConsoleTest {
                 .entity(Door.class, Door::new, EntitySettings.defaults().withAskTimeout(PATIENCE))
                 .web(
                         0,
-                        (self, routes) -> routes.events(
-                                "/door",
-                                request -> ServerSentEvents.of(
-                                        self.entity(Door.class, "front").watch(new Door.Knock()))))
+                        (self, routes) -> routes.withPublicAccess()
+                                .events(
+                                        "/door",
+                                        request -> ServerSentEvents.of(
+                                                self.entity(Door.class, "front").watch(new Door.Knock()))))
                 .start();
         nodes.add(0, node);
         return node;

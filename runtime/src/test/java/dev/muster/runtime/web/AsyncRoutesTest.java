@@ -142,6 +142,20 @@ class AsyncRoutesTest {
     }
 
     @Test
+    void a_call_that_a_stopping_server_turns_away_is_marked_as_not_run() throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(server.address().resolve("/fail/problem"))
+                .header("Idempotency-Key", "k")
+                .POST(HttpRequest.BodyPublishers.noBody())
+                .build();
+        server.drain();
+
+        HttpResponse<String> response = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
+
+        assertThat(response.statusCode()).isEqualTo(503);
+        assertThat(response.headers().firstValue("Muster-Not-Run")).isPresent();
+    }
+
+    @Test
     void a_client_that_goes_frees_its_place() {
         try (NodeThreads threads = NodeThreads.standalone("test")) {
             AsyncRequests requests = new AsyncRequests(threads, 1, Duration.ofDays(1));

@@ -46,7 +46,7 @@ class ErrorResponsesTest {
 
         assertThat(response.status()).isEqualTo(409);
         assertThat(new String(response.body(), UTF_8)).contains("\"code\":\"not-found\"", "No such order.");
-        assertThat(new ErrorResponses(Map.of("not-found", 404), () -> false)
+        assertThat(new ErrorResponses(Map.of("not-found", 404), () -> false, failure -> false)
                         .of(thrown, REQUEST, false)
                         .status())
                 .isEqualTo(404);
@@ -54,12 +54,11 @@ class ErrorResponsesTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_temporary_failure_invites_a_retry_once_the_handler_has_read_the_key(FailureReason reason) {
+    void a_temporary_failure_invites_a_retry_once_the_handler_has_used_the_key(FailureReason reason) {
         EntityException failure = reason == FailureReason.TIMEOUT
                 ? timeout()
                 : EntityException.of(reason, RequestOutcome.UNKNOWN, "secret");
-        WebRequest request = post(Map.of("Idempotency-Key", "k"));
-        assertThat(request.header("Idempotency-Key")).isPresent();
+        WebRequest request = keyedPost();
 
         WebResponse response = ErrorResponses.WITHOUT_NODE.of(failure, request, false);
 
@@ -72,7 +71,7 @@ class ErrorResponsesTest {
     }
 
     @Test
-    void a_timeout_is_final_if_the_key_is_missing_or_unread() {
+    void a_timeout_is_final_if_the_key_is_missing_or_unused() {
         WebRequest missing = post(Map.of());
         assertThat(missing.header("Idempotency-Key")).isEmpty();
 
@@ -85,8 +84,7 @@ class ErrorResponsesTest {
 
     @Test
     void the_timeout_of_a_plain_ask_is_final_although_the_route_has_a_key() {
-        WebRequest request = post(Map.of("Idempotency-Key", "k"));
-        assertThat(request.header("Idempotency-Key")).isPresent();
+        WebRequest request = keyedPost();
         try (ApplicationKit kit = ApplicationKit.of(Node.named("silent").entity(Silent.class, Silent::new), 1)) {
             EntityRef<Silent> silent = kit.entity(Silent.class, "a");
             Throwable failure = catchThrowable(() -> silent.await(new Silent.Call()));
@@ -104,6 +102,12 @@ class ErrorResponsesTest {
             Waiting<Long> waiting = new Waiting<>();
             on(Call.class, call -> replyLater(waiting));
         }
+    }
+
+    private static WebRequest keyedPost() {
+        WebRequest request = post(Map.of("Idempotency-Key", "k"));
+        ((RequestHeaders) request.headers()).setProtectedByKey(true);
+        return request;
     }
 
     private static WebRequest post(Map<String, String> headers) {

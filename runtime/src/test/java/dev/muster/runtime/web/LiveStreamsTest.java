@@ -32,7 +32,8 @@ class LiveStreamsTest {
                 .entity(Tally.class, Tally::new)
                 .web(
                         0,
-                        (node, routes) -> routes.events(
+                        (node, routes) -> routes.withPublicAccess()
+                                .events(
                                         "/total",
                                         request -> ServerSentEvents.of(
                                                 node.entity(Tally.class, "t").watch(new Tally.Get())))
@@ -49,8 +50,8 @@ class LiveStreamsTest {
                 .joinTimeout(PATIENCE)
                 .web(
                         0,
-                        (node, routes) -> routes.events(
-                                "/news", request -> ServerSentEvents.of(node.topic("news", String.class))));
+                        (node, routes) -> routes.withPublicAccess()
+                                .events("/news", request -> ServerSentEvents.of(node.topic("news", String.class))));
     }
 
     @Test

@@ -42,11 +42,12 @@ class PresenceStreamTest {
         node = Node.named("rooms")
                 .web(
                         0,
-                        (started, routes) -> routes.events(
-                                "/rooms/{id}",
-                                request -> ServerSentEvents.joining(
-                                        started.presence(request.parameter("id")),
-                                        request.query("user").orElse(""))))
+                        (started, routes) -> routes.withPublicAccess()
+                                .events(
+                                        "/rooms/{id}",
+                                        request -> ServerSentEvents.joining(
+                                                started.presence(request.parameter("id")),
+                                                request.query("user").orElse(""))))
                 .start();
     }
 

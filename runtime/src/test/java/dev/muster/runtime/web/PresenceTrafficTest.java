@@ -33,8 +33,8 @@ class PresenceTrafficTest {
         try (Node node = Node.named("traffic")
                 .web(
                         0,
-                        (self, routes) -> routes.events(
-                                        "/diffs/{key}", request -> ServerSentEvents.diffsOf(self.presence("diffs")))
+                        (self, routes) -> routes.withPublicAccess()
+                                .events("/diffs/{key}", request -> ServerSentEvents.diffsOf(self.presence("diffs")))
                                 .events(
                                         "/lists/{key}",
                                         request -> ServerSentEvents.joining(

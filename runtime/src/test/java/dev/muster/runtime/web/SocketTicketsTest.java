@@ -39,7 +39,8 @@ class SocketTicketsTest {
         return Node.named("tickets")
                 .port(0)
                 .settings(Map.of("muster.web-sockets", "streams", "muster.web-port", 0))
-                .web((node, routes) -> routes.events(
+                .web((node, routes) -> routes.withPublicAccess()
+                        .events(
                                 "/empty",
                                 request -> ServerSentEvents.of((Flow.Publisher<Object>) Flow.Subscriber::onComplete))
                         .events("/busy", request -> {

@@ -1,20 +1,28 @@
 package dev.muster.runtime.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.crdt.Presence;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.View;
 import dev.muster.runtime.live.Tally;
 import dev.muster.sharding.FeedPosition;
 import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.SubmissionPublisher;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -35,6 +43,8 @@ class StreamAccessTest {
     private static final AtomicReference<EventsHandler> ROUTE = new AtomicReference<>();
     private static final AtomicInteger RUNS = new AtomicInteger();
 
+    private static final AtomicInteger CHECKS = new AtomicInteger();
+    private static final Set<String> TOKENS = ConcurrentHashMap.newKeySet();
     private static final View<Row> ROWS = View.ofEvents(
                     "rows", Tally.class, Row.class, (id, total) -> Optional.of(new Row(id)))
             .index(Row::owner);
@@ -49,12 +59,14 @@ class StreamAccessTest {
                 .topics()
                 .view(ROWS)
                 .entity(Tally.class, Tally::new)
-                .web(
-                        0,
-                        (started, routes) -> routes.events("/stream", request -> {
-                            RUNS.incrementAndGet();
-                            return ROUTE.get().open(request).withAccessCheckEvery(OFTEN);
-                        }))
+                .web(0, (started, routes) -> {
+                    routes.withPublicAccess().events("/stream", StreamAccessTest::open);
+                    Routes guarded = routes.withAccessCheck(StreamAccessTest::hasValidToken);
+                    guarded.events("/guarded", StreamAccessTest::open);
+                    guarded.events("/snapshots", () -> "state");
+                    guarded.get("/page", request -> WebResponse.text("secret"));
+                    guarded.withPublicAccess().events("/still-guarded", StreamAccessTest::open);
+                })
                 .start();
         for (int count = 0; count < 2; count++) {
             node.entity(Tally.class, "ann").await(new Tally.Add(1));
@@ -67,6 +79,24 @@ class StreamAccessTest {
         node.close();
     }
 
+    private static ServerSentEvents open(WebRequest request) throws Exception {
+        RUNS.incrementAndGet();
+        return ROUTE.get().open(request).withAccessCheckEvery(OFTEN);
+    }
+
+    private static boolean hasValidToken(WebRequest request) {
+        CHECKS.incrementAndGet();
+        return request.query("token").filter(TOKENS::contains).isPresent();
+    }
+
+    private static int statusOf(String path) throws IOException, InterruptedException {
+        return HttpClient.newHttpClient()
+                .send(
+                        HttpRequest.newBuilder(node.webAddress().resolve(path)).build(),
+                        HttpResponse.BodyHandlers.discarding())
+                .statusCode();
+    }
+
     private static ServerSentEvents source(String kind, String user) {
         return switch (kind) {
             case "watch" -> ServerSentEvents.of(node.entity(Tally.class, user).watch(new Tally.Get()));
@@ -75,6 +105,7 @@ class StreamAccessTest {
             case "bounded" -> ServerSentEvents.valueOf(node.boundedCounters().get(user));
             case "view" ->
                 ServerSentEvents.of(node.view(ROWS).where(Row::owner).is(user).watch(10));
+            case "own" -> ServerSentEvents.of(new SubmissionPublisher<String>());
             case "value" -> ServerSentEvents.valueOf(node.counters().get(user));
             default -> ServerSentEvents.joining(node.presence(user), "guest" + RUNS.get());
         };
@@ -89,31 +120,87 @@ class StreamAccessTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"watch", "feed", "topic", "value", "bounded", "view", "room"})
-    void a_stream_lasts_until_its_route_returns_another_source(String kind) throws IOException {
+    @ValueSource(strings = {"watch", "feed", "topic", "value", "bounded", "view", "room", "own"})
+    void a_route_runs_once_and_its_stream_lasts_until_its_token_is_revoked(String kind) throws IOException {
         serve(kind, "ann");
-        try (StreamSocket client = connect("")) {
-            client.next("data: ");
-            int runs = RUNS.get();
-            await().until(() -> RUNS.get() > runs + 5);
+        TOKENS.add(kind);
+        int runs = RUNS.get();
+        try (StreamSocket client = new StreamSocket(node.webAddress().getPort(), "/guarded?token=" + kind)) {
+            client.next(kind.equals("own") ? "retry: " : "data: ");
+            int checks = CHECKS.get();
+            await().until(() -> CHECKS.get() > checks + 5);
 
-            serve(kind, "bob");
+            TOKENS.remove(kind);
 
             assertThat(client.next("event: ")).isEqualTo("renew");
             assertThat(client.remainingLines()).containsExactly("data: {}", "");
         }
+        assertThat(RUNS).hasValue(runs + 1);
+    }
+
+    @Test
+    void a_stream_of_snapshots_ends_when_its_token_is_revoked() throws IOException {
+        TOKENS.add("snapshots");
+        try (StreamSocket client = new StreamSocket(node.webAddress().getPort(), "/snapshots?token=snapshots")) {
+            assertThat(client.next("data: ")).isEqualTo("state");
+
+            TOKENS.remove("snapshots");
+
+            assertThat(client.remainingLines()).noneMatch(line -> line.startsWith("data: "));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/guarded", "/snapshots", "/page", "/still-guarded"})
+    void a_refused_request_does_not_reach_its_handler(String path) throws Exception {
+        int runs = RUNS.get();
+
+        assertThat(statusOf(path + "?token=unknown")).isEqualTo(403);
+        assertThat(RUNS).hasValue(runs);
+    }
+
+    @Test
+    void the_check_of_the_events_runs_before_the_first_event() throws Exception {
+        ROUTE.set(request -> source("watch", "ann").withAccessCheck(() -> false).withPublicAccess());
+
+        assertThat(statusOf("/stream")).isEqualTo(403);
+    }
+
+    @Test
+    void a_node_refuses_all_undeclared_streams_and_hidden_routes_together(@TempDir Path data) {
+        Node.Builder builder = Node.named("undeclared").data(data).web(0, routes -> {
+            routes.events("/prices", request -> source("own", "ann"));
+            routes.events("/state", () -> "state");
+            addHiddenRoute(routes);
+        });
+
+        assertThatThrownBy(builder::start)
+                .isInstanceOf(StartFailure.class)
+                .hasMessageContainingAll(
+                        "[/prices]", "[/state]", "withAccessCheck(", "withPublicAccess()", "[GET /files/secret]");
+    }
+
+    @Test
+    void a_hidden_route_can_be_accepted(@TempDir Path data) {
+        Node.Builder builder = Node.named("accepted")
+                .data(data)
+                .settings(Map.of("muster.accepted-risks", List.of("hidden-routes")))
+                .web(0, StreamAccessTest::addHiddenRoute);
+
+        assertThatCode(() -> builder.start().close()).doesNotThrowAnyException();
+    }
+
+    private static void addHiddenRoute(Routes routes) {
+        routes.get("/files/{name}", request -> WebResponse.noContent());
+        routes.withToken().get("/files/secret", request -> WebResponse.noContent());
     }
 
     @Test
     void a_refusal_ends_the_stream_and_a_client_that_returns_keeps_its_presence() throws IOException {
         Presence room = node.presence("lobby");
         AtomicReference<String> valid = new AtomicReference<>("old");
-        ROUTE.set(request -> {
-            if (!request.header("Cookie").orElseThrow().equals(valid.get())) {
-                throw new HttpProblem(401, "sign in");
-            }
-            return ServerSentEvents.joining(room, "ann");
-        });
+        ROUTE.set(request -> ServerSentEvents.joining(room, "ann")
+                .withAccessCheck(() -> request.header("Cookie").orElseThrow().equals(valid.get())));
         try (StreamSocket first = connect("", "Cookie: old")) {
             first.next("data: ");
             List<Presence.Entry> before = room.list();
@@ -130,22 +217,10 @@ class StreamAccessTest {
     }
 
     @Test
-    void a_stream_is_renewed_once_its_route_has_replaced_its_publisher() throws IOException {
-        ROUTE.set(request -> ServerSentEvents.of(new SubmissionPublisher<String>()));
-        try (StreamSocket client = connect("")) {
-            assertThat(client.next("event: ")).isEqualTo("renew");
-        }
-    }
-
-    @Test
     void a_check_that_never_answers_ends_the_stream() {
         CompletableFuture<Boolean> renewed = new CompletableFuture<>();
 
-        new AccessCheck.Schedule(
-                        new AccessCheck(CompletableFuture::new, Runnable::run),
-                        OFTEN,
-                        OFTEN,
-                        () -> renewed.complete(true))
+        new AccessCheck.Schedule(CompletableFuture::new, Runnable::run, OFTEN, OFTEN, () -> renewed.complete(true))
                 .scheduleNext();
 
         await().until(renewed::isDone);

@@ -32,11 +32,12 @@ class WebSocketScaleTest {
                 .entity(WebSocketTest.Tally.class, WebSocketTest.Tally::new)
                 .web(
                         0,
-                        (self, routes) -> table.set(routes.events(
-                                "/{id}/watch",
-                                request -> ServerSentEvents.of(
-                                        self.entity(WebSocketTest.Tally.class, request.parameter("id"))
-                                                .watch(new WebSocketTest.Tally.Get())))))
+                        (self, routes) -> table.set(routes.withPublicAccess()
+                                .events(
+                                        "/{id}/watch",
+                                        request -> ServerSentEvents.of(
+                                                self.entity(WebSocketTest.Tally.class, request.parameter("id"))
+                                                        .watch(new WebSocketTest.Tally.Get())))))
                 .start()) {
             node.entity(WebSocketTest.Tally.class, "0").await(new WebSocketTest.Tally.Get());
             long bytesBefore = usedHeapBytes();

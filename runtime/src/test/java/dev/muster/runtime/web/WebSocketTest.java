@@ -68,6 +68,7 @@ class WebSocketTest {
                         exposed -> exposed.expose(Tally.class, Tally.Add.class)
                                 .exposeQueries(Tally.class, Tally.Get.class)
                                 .requireIdempotencyKeys()
+                                .checkWatches(call -> true)
                                 .authenticate(caller -> caller.header("Cookie")))
                 .start();
         web = node.webAddress().resolve("/muster/socket");
@@ -87,6 +88,7 @@ class WebSocketTest {
                         request -> WebResponse.text(
                                 request.once(self.entity(Tally.class, request.parameter("id")))
                                                 .await(new Tally.Add()) + ""))
+                .withPublicAccess()
                 .events("/room/{id}", request -> ServerSentEvents.joining(self.presence(request.parameter("id")), "a"));
     }
 

@@ -33,7 +33,7 @@ class CartController {
 
     @GetMapping("/carts/{id}/live")
     ServerSentEvents live(@PathVariable String id) {
-        return ServerSentEvents.of(carts.get(id).watch(new Cart.Show()));
+        return ServerSentEvents.of(carts.get(id).watch(new Cart.Show())).withPublicAccess();
     }
 
     @GetMapping("/sold")

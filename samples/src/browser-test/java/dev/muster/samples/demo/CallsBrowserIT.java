@@ -63,27 +63,29 @@ class CallsBrowserIT {
         routes.withContentSecurityPolicy("script-src 'self'; connect-src http://127.0.0.1:*")
                 .get("/strict", request -> WebResponse.of(200, "text/html", "<!doctype html>"));
         routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
-        routes.events("/room", request -> ServerSentEvents.joining(self.presence("room"), "a"));
+        routes.withPublicAccess().events("/room", request -> ServerSentEvents.joining(self.presence("room"), "a"));
         routes.post(
                 "/as/{user}",
                 request -> WebResponse.noContent()
                         .with("Set-Cookie", "user=" + request.parameter("user") + "; Path=/; HttpOnly"));
-        routes.events(
-                "/me",
-                request -> ServerSentEvents.joining(
-                        self.presence("users"), request.header("Cookie").orElseThrow()));
+        routes.withPublicAccess()
+                .events(
+                        "/me",
+                        request -> ServerSentEvents.joining(
+                                self.presence("users"), request.header("Cookie").orElseThrow()));
         routes.post("/who", request -> WebResponse.text(request.header("Cookie").orElse("nobody")));
         routes.post(
                 "/fresh",
                 request -> request.header("Cookie").isPresent()
                         ? WebResponse.noContent()
                         : WebResponse.problem(401, "expired"));
-        routes.events(
-                "/second",
-                request -> runs.incrementAndGet() == 1
-                        ? ServerSentEvents.of((Flow.Publisher<Object>) Flow.Subscriber::onComplete)
-                        : ServerSentEvents.countOf(self.presence("room")));
-        routes.events("/private", request -> {
+        routes.withPublicAccess()
+                .events(
+                        "/second",
+                        request -> runs.incrementAndGet() == 1
+                                ? ServerSentEvents.of((Flow.Publisher<Object>) Flow.Subscriber::onComplete)
+                                : ServerSentEvents.countOf(self.presence("room")));
+        routes.withPublicAccess().events("/private", request -> {
             throw new HttpProblem(403, "private");
         });
         routes.post(

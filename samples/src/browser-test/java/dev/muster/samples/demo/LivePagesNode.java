@@ -67,6 +67,7 @@ public final class LivePagesNode {
                 .get("/page.js", request -> respondWith("text/javascript", SCRIPT))
                 .resource("/favicon.svg", "demo/favicon.svg")
                 .resource("/muster-events.js", "META-INF/resources/muster-events.js")
+                .withPublicAccess()
                 .events(
                         "/watch",
                         request -> ServerSentEvents.of(

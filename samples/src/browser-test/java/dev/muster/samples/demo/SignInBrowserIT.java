@@ -71,11 +71,12 @@ class SignInBrowserIT {
                     routes.get("/", request -> WebResponse.of(200, "text/html", "<!doctype html><body>"));
                     routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
                     routes.post("/session", this::replaceSession);
-                    routes.events(
-                            "/inbox",
-                            request -> ServerSentEvents.of(
-                                            self.eventsOf(Inbox.class, userOf(request)), FeedPosition.START)
-                                    .withAccessCheckEvery(checkInterval));
+                    routes.withAccessCheck(request -> usersByCookie.containsValue(userOf(request)))
+                            .events(
+                                    "/inbox",
+                                    request -> ServerSentEvents.of(
+                                                    self.eventsOf(Inbox.class, userOf(request)), FeedPosition.START)
+                                            .withAccessCheckEvery(checkInterval));
                 })
                 .start();
         send("ann", "ann1");

@@ -120,11 +120,12 @@ final class DemoPages implements AutoCloseable {
         routes.post("/api/fruit/{value}/add", request -> write(request, FRUIT, fruit::add));
         routes.post("/api/fruit/{value}/remove", request -> write(request, FRUIT, fruit::remove));
         routes.post("/api/weather/{value}", request -> write(request, WEATHER, weather::set));
-        routes.events("/api/events", () -> DemoState.toJson(currentState()));
-        routes.events(
-                "/api/room",
-                request -> ServerSentEvents.joining(
-                        room, tabId(request), Guest.fromRequest(request).metadata(name)));
+        routes.withPublicAccess().events("/api/events", () -> DemoState.toJson(currentState()));
+        routes.withPublicAccess()
+                .events(
+                        "/api/room",
+                        request -> ServerSentEvents.joining(
+                                room, tabId(request), Guest.fromRequest(request).metadata(name)));
     }
 
     /** Publishes this node's name, page address and process id to the other nodes, and starts the periodic work. */

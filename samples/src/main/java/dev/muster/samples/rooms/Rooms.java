@@ -44,19 +44,22 @@ public final class Rooms {
         routes.resource("/", "rooms/index.html");
         routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
         List.of("style.css", "demo/favicon.svg", "rooms/room.js").forEach(file -> routes.resource("/" + file, file));
-        routes.events(
-                "/ranking",
-                request -> ServerSentEvents.of(
-                        node.entity(Ranking.class, Ranking.TODAY).watch(new Ranking.Top())));
-        routes.events(
-                "/rooms/{id}",
-                request -> ServerSentEvents.of(
-                        node.entity(Room.class, request.parameter("id")).watch(new Room.Show())));
+        routes.withPublicAccess()
+                .events(
+                        "/ranking",
+                        request -> ServerSentEvents.of(
+                                node.entity(Ranking.class, Ranking.TODAY).watch(new Ranking.Top())));
+        routes.withPublicAccess()
+                .events(
+                        "/rooms/{id}",
+                        request -> ServerSentEvents.of(
+                                node.entity(Room.class, request.parameter("id")).watch(new Room.Show())));
 
-        routes.events(
-                "/rooms/{id}/players/{player}",
-                request -> ServerSentEvents.joiningWithDiffs(
-                        node.presence(request.parameter("id")), playerOf.apply(request)));
+        routes.withPublicAccess()
+                .events(
+                        "/rooms/{id}/players/{player}",
+                        request -> ServerSentEvents.joiningWithDiffs(
+                                node.presence(request.parameter("id")), playerOf.apply(request)));
         routes.postAsync(
                 "/rooms/{id}/players/{player}",
                 request -> request.once(node.entity(Room.class, request.parameter("id")))

@@ -109,21 +109,24 @@ public final class TicketShop {
             CompletionStage<ViewPage<OrderRow>> page = orders(node, request).page(ORDERS_PER_PAGE);
             return WebResponse.json(Json.of(page.toCompletableFuture().join()));
         });
-        routes.events(
-                "/live/orders",
-                request -> ServerSentEvents.of(orders(node, request).watch(ORDERS_PER_PAGE)));
+        routes.withPublicAccess()
+                .events(
+                        "/live/orders",
+                        request -> ServerSentEvents.of(orders(node, request).watch(ORDERS_PER_PAGE)));
         routes.post(
                 "/rush",
                 request -> startRush(
                         node,
                         request.header("Idempotency-Key")
                                 .orElseGet(() -> UUID.randomUUID().toString())));
-        routes.events(
-                "/concerts/{id}/seats",
-                request -> ServerSentEvents.of(concert(node, request).watch(new Concert.Taken())));
-        routes.events(
-                "/orders/{id}/status",
-                request -> ServerSentEvents.of(order(node, request).watch(Order.status())));
+        routes.withPublicAccess()
+                .events(
+                        "/concerts/{id}/seats",
+                        request -> ServerSentEvents.of(concert(node, request).watch(new Concert.Taken())));
+        routes.withPublicAccess()
+                .events(
+                        "/orders/{id}/status",
+                        request -> ServerSentEvents.of(order(node, request).watch(Order.status())));
         routes.post(
                 "/customers/{id}/deposit",
                 request -> askOnce(

@@ -80,6 +80,7 @@ class OpenApiToolsTest {
                         .api(
                                 0,
                                 api -> api.exposeQueries(Echo.class, Echo.Send.class, Echo.Invert.class)
+                                        .checkWatches(call -> true)
                                         .authenticate(caller -> Optional.of("anyone")))
                         .start()) {
             assertSucceeds(

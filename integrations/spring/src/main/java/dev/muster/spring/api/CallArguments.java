@@ -20,7 +20,8 @@ final class CallArguments {
     static IdempotentCall read(
             Function<String, @Nullable String> requestHeaders,
             @Nullable Principal principal,
-            BiConsumer<String, String> addResponseHeader) {
+            BiConsumer<String, String> addResponseHeader,
+            Runnable onUse) {
         OutsideCalls.Key key;
         try {
             key = IdempotencyHeaders.read(requestHeaders, Instant.now());
@@ -34,6 +35,6 @@ final class CallArguments {
         addResponseHeader.accept(IdempotencyHeaders.NODE_TIME, IdempotencyHeaders.nodeTime(Instant.now()));
         addResponseHeader.accept("Access-Control-Expose-Headers", IdempotencyHeaders.NODE_TIME);
         return new IdempotentCall(
-                key, principal == null || SignedInUsers.isAnonymous(principal) ? null : principal.getName());
+                key, principal == null || SignedInUsers.isAnonymous(principal) ? null : principal.getName(), onUse);
     }
 }

@@ -4,6 +4,7 @@ import dev.muster.spring.IdempotentCall;
 import java.security.Principal;
 import java.util.Optional;
 import org.springframework.core.MethodParameter;
+import org.springframework.http.server.reactive.ServerHttpResponse;
 import org.springframework.web.reactive.BindingContext;
 import org.springframework.web.reactive.config.WebFluxConfigurer;
 import org.springframework.web.reactive.result.method.HandlerMethodArgumentResolver;
@@ -25,12 +26,17 @@ final class ReactiveCallResolver implements HandlerMethodArgumentResolver, WebFl
 
     @Override
     public Mono<Object> resolveArgument(MethodParameter parameter, BindingContext context, ServerWebExchange exchange) {
+        KeyUse use = new KeyUse();
+        exchange.getAttributes().put(KeyUse.ATTRIBUTE, use);
+        ServerHttpResponse response = exchange.getResponse();
+        response.beforeCommit(() -> Mono.fromRunnable(() -> use.reportIfUsed(response.getHeaders()::add)));
         return exchange.<Principal>getPrincipal()
                 .map(Optional::of)
                 .defaultIfEmpty(Optional.empty())
                 .map(principal -> CallArguments.read(
                         exchange.getRequest().getHeaders()::getFirst,
                         principal.orElse(null),
-                        exchange.getResponse().getHeaders()::add));
+                        response.getHeaders()::add,
+                        use::record));
     }
 }

@@ -45,7 +45,7 @@ import org.springframework.http.HttpStatus;
 record Problem(
         int status, String outcome, String detail, @Nullable String code, Throwable failure) {
     private static final Logger LOG = OneLineLogger.of(Problem.class);
-    private static final String KEY_IGNORED = "Muster-Key-Ignored";
+
     private static final int MAX_REASON_CHARS = 1000;
 
     /** What is sent to the client. */
@@ -142,12 +142,13 @@ record Problem(
                 : new Response(status, headers(), body());
     }
 
-    /** Keeps a page from repeating a keyed call whose ask had no key, and so could take effect twice. */
-    void markIgnoredKey(Function<String, @Nullable String> requestHeader, BiConsumer<String, String> addHeader) {
+    /** Keeps a page from repeating a keyed call whose controller or ask has not used the key. */
+    void markIgnoredKey(
+            Function<String, @Nullable String> requestHeader, boolean isKeyUsed, BiConsumer<String, String> addHeader) {
         if (requestHeader.apply(IdempotencyHeaders.KEY) != null
-                && (UnkeyedAsk.marks(failure) || failure instanceof LevelNotReached)) {
-            addHeader.accept(KEY_IGNORED, "1");
-            addHeader.accept("Access-Control-Expose-Headers", KEY_IGNORED);
+                && (!isKeyUsed || UnkeyedAsk.marks(failure) || failure instanceof LevelNotReached)) {
+            addHeader.accept(IdempotencyHeaders.KEY_IGNORED, "1");
+            addHeader.accept("Access-Control-Expose-Headers", IdempotencyHeaders.KEY_IGNORED);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.muster.spring.problem;
 
+import dev.muster.spring.api.KeyUse;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.springframework.core.Ordered;
@@ -38,7 +39,10 @@ final class ReactiveProblemHandler implements WebExceptionHandler, Ordered {
         byte[] body = sent.body();
         response.setStatusCode(HttpStatusCode.valueOf(sent.status()));
         sent.headers().forEach(response.getHeaders()::set);
-        problem.markIgnoredKey(request.getHeaders()::getFirst, response.getHeaders()::add);
+        problem.markIgnoredKey(
+                request.getHeaders()::getFirst,
+                KeyUse.isUsed(exchange.getAttribute(KeyUse.ATTRIBUTE)),
+                response.getHeaders()::add);
         response.getHeaders().setContentLength(body.length);
         return response.writeWith(Mono.just(response.bufferFactory().wrap(body)));
     }

@@ -1,5 +1,6 @@
 package dev.muster.spring.problem;
 
+import dev.muster.spring.api.KeyUse;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -41,7 +42,8 @@ final class ServletProblemResolver implements HandlerExceptionResolver, Ordered 
             response.resetBuffer();
             response.setStatus(sent.status());
             sent.headers().forEach(response::setHeader);
-            problem.markIgnoredKey(request::getHeader, response::addHeader);
+            problem.markIgnoredKey(
+                    request::getHeader, KeyUse.isUsed(request.getAttribute(KeyUse.ATTRIBUTE)), response::addHeader);
             response.setContentLength(body.length);
             out.write(body);
         } catch (IOException | IllegalStateException unwritable) {

@@ -5,6 +5,7 @@ import dev.muster.runtime.http.EventSink;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.web.EventWriter;
 import dev.muster.runtime.web.EventWriters;
+import dev.muster.runtime.web.HttpProblem;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.runtime.web.StreamClient;
@@ -12,11 +13,14 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.http.HttpStatusCode;
+import org.springframework.web.server.ResponseStatusException;
 
 /**
  * The application's open event streams. They never end on their own, so this bean ends them in the first phase of a
@@ -34,12 +38,19 @@ final class ClientStreams implements SmartLifecycle, DisposableBean {
         this.writers = new EventWriters(count -> keepAlive, stallTimeout, memory, threads);
     }
 
+    /** Runs the stream's access check, so it {@linkplain StreamClient#mayBlock may block}. */
     Flow.Publisher<ServerSentEvent> open(
-            ServerSentEvents source,
-            StreamClient client,
-            boolean hasPrincipal,
-            @Nullable Callable<CompletionStage<Boolean>> sessionCheck) {
-        return client.openBehindFilters(source, hasPrincipal, sessionCheck, writers.pool());
+            ServerSentEvents source, StreamClient client, @Nullable Callable<CompletionStage<Boolean>> sessionCheck) {
+        try {
+            return client.openInSession(source, sessionCheck, writers.pool());
+        } catch (HttpProblem refusal) {
+            throw new ResponseStatusException(HttpStatusCode.valueOf(refusal.status()), refusal.getMessage(), refusal);
+        }
+    }
+
+    /** Returns the pool for work that may block. */
+    Executor pool() {
+        return writers.pool();
     }
 
     EventWriter create(EventSink sink) {

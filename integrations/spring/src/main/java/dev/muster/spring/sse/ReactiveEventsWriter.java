@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -25,10 +27,12 @@ import org.springframework.web.reactive.config.WebFluxConfigurer;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebFilter;
 import org.springframework.web.server.WebFilterChain;
+import org.springframework.web.server.WebSession;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * Writes {@link ServerSentEvents} for WebFlux. As a message writer, it also serves those inside a {@code Mono}, a
@@ -74,7 +78,7 @@ public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentE
             @Nullable MediaType mediaType,
             ReactiveHttpOutputMessage message,
             Map<String, Object> hints) {
-        return Mono.from(body).flatMap(source -> send(source.open(null), message));
+        return Mono.from(body).flatMap(source -> send(source, new StreamClient(name -> null, name -> null), message));
     }
 
     @Override
@@ -91,21 +95,23 @@ public final class ReactiveEventsWriter implements HttpMessageWriter<ServerSentE
 
     /** Streams events as the body of a response. */
     public Mono<Void> send(ServerSentEvents source, ServerHttpRequest request, ServerHttpResponse response) {
-        StreamClient client = new StreamClient(request.getHeaders()::getFirst, request.getQueryParams()::getFirst);
-        return Mono.deferContextual(context -> context.hasKey(EXCHANGE)
-                        ? open(source, client, context.get(EXCHANGE))
-                        : Mono.just(streams.open(source, client, /* hasPrincipal= */ false, null)))
+        return send(
+                source, new StreamClient(request.getHeaders()::getFirst, request.getQueryParams()::getFirst), response);
+    }
+
+    private Mono<Void> send(ServerSentEvents source, StreamClient client, ReactiveHttpOutputMessage response) {
+        return Mono.deferContextual(context ->
+                        context.hasKey(EXCHANGE) ? sessions.find(context.get(EXCHANGE)) : Mono.<WebSession>empty())
+                .flatMap(session -> open(source, client, sessions.checkOf(session)))
+                .switchIfEmpty(open(source, client, null))
                 .flatMap(events -> send(events, response));
     }
 
     private Mono<Flow.Publisher<ServerSentEvent>> open(
-            ServerSentEvents source, StreamClient client, ServerWebExchange exchange) {
-        return exchange.getPrincipal()
-                .filter(principal -> !SignedInUsers.isAnonymous(principal))
-                .hasElement()
-                .flatMap(hasPrincipal -> sessions.find(exchange)
-                        .map(session -> streams.open(source, client, hasPrincipal, sessions.checkOf(session)))
-                        .switchIfEmpty(Mono.fromSupplier(() -> streams.open(source, client, hasPrincipal, null))));
+            ServerSentEvents source, StreamClient client, @Nullable Callable<CompletionStage<Boolean>> sessionCheck) {
+        Mono<Flow.Publisher<ServerSentEvent>> opened =
+                Mono.fromSupplier(() -> streams.open(source, client, sessionCheck));
+        return StreamClient.mayBlock(source) ? opened.subscribeOn(Schedulers.fromExecutor(streams.pool())) : opened;
     }
 
     private Mono<Void> send(Flow.Publisher<ServerSentEvent> events, ReactiveHttpOutputMessage response) {

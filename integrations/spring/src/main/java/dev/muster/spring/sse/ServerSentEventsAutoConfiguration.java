@@ -60,6 +60,11 @@ final class ServerSentEventsAutoConfiguration {
         ServletEventsHandler musterEventsHandler(ClientStreams streams) {
             return new ServletEventsHandler(streams);
         }
+
+        @Bean
+        SessionCopyFilter musterSessionCopyFilter() {
+            return new SessionCopyFilter();
+        }
     }
 
     @Configuration(proxyBeanMethods = false)

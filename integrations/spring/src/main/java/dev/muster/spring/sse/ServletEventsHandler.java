@@ -88,10 +88,7 @@ public final class ServletEventsHandler implements AsyncHandlerMethodReturnValue
         HttpServletRequest request = requireNonNull(webRequest.getNativeRequest(HttpServletRequest.class));
         HttpServletResponse response = requireNonNull(webRequest.getNativeResponse(HttpServletResponse.class));
         Flow.Publisher<ServerSentEvent> events = streams.open(
-                source,
-                new StreamClient(request::getHeader, request::getParameter),
-                request.getUserPrincipal() != null,
-                ServletSessions.checkOf(request));
+                source, new StreamClient(request::getHeader, request::getParameter), ServletSessions.checkOf(request));
 
         response.setContentType(MediaType.TEXT_EVENT_STREAM_VALUE);
         response.setCharacterEncoding("UTF-8");
@@ -99,6 +96,7 @@ public final class ServletEventsHandler implements AsyncHandlerMethodReturnValue
             return;
         }
         ShallowEtagHeaderFilter.disableContentCaching(request);
+        SessionCopyFilter.markAsStream(request);
         ServletConnection connection = new ServletConnection(response.getOutputStream(), events);
         WebAsyncUtils.getAsyncManager(webRequest).startDeferredResultProcessing(connection.result, processingContext);
         // Commit on this thread, so that filters that add headers, like Spring Security's, do not race with an event.

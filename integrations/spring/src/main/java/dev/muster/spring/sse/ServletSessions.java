@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServletSessions {
     /** The name of Spring Session's interface, and of the request attribute that contains its instance. */
-    private static final String REPOSITORY = "org.springframework.session.SessionRepository";
+    static final String REPOSITORY = "org.springframework.session.SessionRepository";
 
     private ServletSessions() {}
 

@@ -74,6 +74,7 @@ class SecuredApplication {
                         .exposeQueries(Counter.class, Counter.Get.class, Counter.GetContext.class)
                         .expose(Gate.class, Gate.Pass.class)
                         .allowOrigins(ORIGIN)
+                        .checkWatches(call -> true)
                         .authorize(call -> {
                             callers.put(call.id(), call.caller());
                             return !call.id().equals("forbidden");

@@ -13,6 +13,7 @@ import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.foundation.request.UnkeyedAsk;
 import dev.muster.spring.Entities;
 import dev.muster.spring.EntityComponent;
+import dev.muster.spring.IdempotentCall;
 import dev.muster.spring.NodeCustomizer;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -22,6 +23,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
@@ -139,7 +142,7 @@ class ProblemResponsesTest {
         }
 
         @ParameterizedTest
-        @ValueSource(strings = {"/keyed/a", "/ignoring"})
+        @ValueSource(strings = {"/keyed/a", "/keyed/later", "/unused", "/ignoring"})
         void a_timeout_invites_a_retry_only_if_its_ask_had_a_key(String path) throws Exception {
             URI uri =
                     URI.create("http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + path);
@@ -153,7 +156,9 @@ class ProblemResponsesTest {
 
             assertThat(response.statusCode()).isEqualTo(504);
             assertThat(response.headers().firstValue("Muster-Key-Ignored").isEmpty())
-                    .isEqualTo(path.equals("/keyed/a"));
+                    .isEqualTo(path.startsWith("/keyed/"));
+            assertThat(response.headers().firstValue("Muster-Key-Used").isPresent())
+                    .isEqualTo(path.startsWith("/keyed/"));
         }
 
         private HttpResponse<String> get(String path) throws Exception {
@@ -169,7 +174,7 @@ class ProblemResponsesTest {
     }
 
     @EnableAutoConfiguration
-    @Import({Show.class, Counter.class, Advice.class})
+    @Import({Show.class, Ledger.class, Counter.class, Advice.class})
     static class BoxOffice {
         @Bean
         NodeCustomizer statuses() {
@@ -181,6 +186,16 @@ class ProblemResponsesTest {
         NodeCustomizer patience() {
             return NodeCustomizer.entitySettings(
                     Show.class, settings -> settings.withAskTimeout(Duration.ofMinutes(2)));
+        }
+    }
+
+    @EntityComponent
+    public static final class Ledger extends DurableEntity<Ledger, Long> {
+        public record Get() implements Request<Ledger, Long> {}
+
+        Ledger() {
+            super(0L);
+            on(Get.class, get -> reply(state()));
         }
     }
 
@@ -199,8 +214,10 @@ class ProblemResponsesTest {
     @RestController
     static class Counter {
         private final EntityRef<Show> show;
+        private final Entities<Ledger> ledgers;
 
-        Counter(Entities<Show> shows) {
+        Counter(Entities<Show> shows, Entities<Ledger> ledgers) {
+            this.ledgers = ledgers;
             show = shows.get("tonight");
         }
 
@@ -230,8 +247,15 @@ class ProblemResponsesTest {
         }
 
         @PostMapping("/keyed/{id}")
-        CompletionStage<String> keyed(@PathVariable("id") String id) {
-            return CompletableFuture.failedStage(timeout(id));
+        CompletionStage<String> keyed(@PathVariable("id") String id, IdempotentCall call) {
+            Executor thread = id.equals("later") ? ForkJoinPool.commonPool() : Runnable::run;
+            return CompletableFuture.supplyAsync(() -> call.once(ledgers.get(id)), thread)
+                    .thenCompose(unused -> CompletableFuture.<String>failedStage(timeout(id)));
+        }
+
+        @PostMapping("/unused")
+        CompletionStage<String> unused(IdempotentCall call) {
+            return CompletableFuture.failedStage(timeout("a"));
         }
 
         @PostMapping("/ignoring")

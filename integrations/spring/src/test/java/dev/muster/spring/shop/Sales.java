@@ -16,6 +16,6 @@ class Sales implements NodeCustomizer {
     public void customize(Node.Builder node) {
         node.coordination()
                 .consumer("sales", Cart.class, event -> CompletableFuture.completedFuture(carts.add(event.entityId())))
-                .web(-1, routes -> routes.events("/muster/sales", carts::toString));
+                .web(-1, routes -> routes.withPublicAccess().events("/muster/sales", carts::toString));
     }
 }

@@ -71,6 +71,7 @@ class Scoreboard {
     @RestController
     static class Endpoints {
         final Set<String> canceled = ConcurrentHashMap.newKeySet();
+        final Set<String> tokens = ConcurrentHashMap.newKeySet();
         final List<Exception> failures = new CopyOnWriteArrayList<>();
         private final Node node;
 
@@ -80,27 +81,35 @@ class Scoreboard {
 
         @GetMapping("/goals/{id}")
         ServerSentEvents goals(@PathVariable String id) {
-            return ServerSentEvents.of(node.entity(Match.class, id).watch(new Match.GetGoals()));
+            return ServerSentEvents.of(node.entity(Match.class, id).watch(new Match.GetGoals()))
+                    .withPublicAccess();
         }
 
         @GetMapping("/events/{id}")
         ServerSentEvents events(@PathVariable String id) {
-            return ServerSentEvents.of(node.eventsOf(Match.class, id));
+            return ServerSentEvents.of(node.eventsOf(Match.class, id)).withPublicAccess();
         }
 
         @GetMapping("/checked/{id}")
         ServerSentEvents checked(@PathVariable String id) {
-            return goals(id).withAccessCheckEvery(Duration.ofMillis(100));
+            return ServerSentEvents.of(node.entity(Match.class, id).watch(new Match.GetGoals()))
+                    .withAccessCheckEvery(Duration.ofMillis(100));
+        }
+
+        @GetMapping("/guarded/{token}")
+        ServerSentEvents guarded(@PathVariable String token) {
+            return checked(token).withAccessCheck(() -> tokens.contains(token));
         }
 
         @GetMapping("/topics/{name}")
         ServerSentEvents topic(@PathVariable String name) {
-            return ServerSentEvents.of(node.topic(name, String.class));
+            return ServerSentEvents.of(node.topic(name, String.class)).withPublicAccess();
         }
 
         @GetMapping("/writes/{id}")
         ServerSentEvents writes(@PathVariable String id) {
-            return ServerSentEvents.of(node.entity(Match.class, id).watch(new Match.Score("nobody")));
+            return ServerSentEvents.of(node.entity(Match.class, id).watch(new Match.Score("nobody")))
+                    .withPublicAccess();
         }
 
         @GetMapping("/started/{id}")
@@ -117,7 +126,7 @@ class Scoreboard {
         ServerSentEvents tracked(@PathVariable String id) {
             Flow.Publisher<Object> tracked = subscriber ->
                     node.eventsOf(Match.class, id).subscribe(new CancelTracker(subscriber, () -> canceled.add(id)));
-            return ServerSentEvents.of(tracked);
+            return ServerSentEvents.of(tracked).withPublicAccess();
         }
 
         @ExceptionHandler

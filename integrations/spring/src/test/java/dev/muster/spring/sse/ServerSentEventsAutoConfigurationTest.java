@@ -54,7 +54,7 @@ class ServerSentEventsAutoConfigurationTest {
 
         @GetMapping("/news")
         ServerSentEvents news() {
-            return ServerSentEvents.of(headlines);
+            return ServerSentEvents.of(headlines).withPublicAccess();
         }
     }
 }

@@ -132,8 +132,32 @@ class ServerSentEventsTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_client_has_to_repeat_its_request_for_an_access_check(Stack stack) throws IOException {
-        assertThat(get(stack, "/checked/" + stack).next("event")).isEqualTo("renew");
+    void a_stream_without_a_session_or_a_declaration_is_refused_with_the_remedy(Stack stack) throws IOException {
+        Client client = get(stack, "/checked/" + stack);
+
+        assertThat(client.head).contains(" 500");
+        assertThat(endpoints(stack).failures.remove(0)).hasMessageContaining("withAccessCheck(...)");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_stream_lasts_until_its_check_refuses(Stack stack) throws IOException {
+        endpoints(stack).tokens.add("valid");
+        Client client = get(stack, "/guarded/valid");
+        assertThat(client.next("data")).isEqualTo("0");
+
+        endpoints(stack).tokens.clear();
+
+        assertThat(client.next("event")).isEqualTo("renew");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_stream_does_not_open_if_its_check_refuses(Stack stack) throws IOException {
+        Client client = get(stack, "/guarded/unknown");
+
+        assertThat(client.head).contains(" 403");
+        assertThat(endpoints(stack).failures.remove(0)).hasMessageContaining("access check");
     }
 
     @ParameterizedTest

@@ -26,7 +26,8 @@ class LotController {
     @GetMapping("/sellers/{name}/lots/live")
     ServerSentEvents live(@PathVariable String name, @RequestParam(defaultValue = "") String after) {
         return ServerSentEvents.of(
-                lots.where(LotRow::seller).is(name).after(after).watch(2));
+                        lots.where(LotRow::seller).is(name).after(after).watch(2))
+                .withPublicAccess();
     }
 
     @GetMapping("/sellers/{name}/lots/with/{id}")

@@ -33,21 +33,11 @@ public final class Feeds {
     }
 
     private record Watch<R>(PollTarget target, Subscriptions.Source source, Function<Cbor, R> decoder)
-            implements LivePublisher<R>, NamedPublisher {
+            implements LivePublisher<R> {
         @Override
         public void subscribe(Flow.Subscriber<? super R> subscriber) {
             target.subscriptions()
                     .<R>subscribe(source, () -> new QueryFeed<>(target, source, decoder), null, subscriber);
-        }
-
-        @Override
-        public String sourceName() {
-            return nameOf(target);
-        }
-
-        @Override
-        public Object sourceKey() {
-            return source;
         }
     }
 
@@ -101,11 +91,6 @@ public final class Feeds {
         @Override
         public String sourceName() {
             return nameOf(target);
-        }
-
-        @Override
-        public Object sourceKey() {
-            return source;
         }
 
         @Override

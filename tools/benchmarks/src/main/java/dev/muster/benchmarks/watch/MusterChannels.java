@@ -42,10 +42,12 @@ final class MusterChannels {
                 .settings(Map.of("muster.web-max-streams", MAX_STREAMS))
                 .web(
                         0,
-                        (self, routes) -> routes.events(
-                                STREAM_PATH + "{id}",
-                                request -> ServerSentEvents.of(self.entity(Ticker.class, request.parameter("id"))
-                                        .watch(new Ticker.Latest()))))
+                        (self, routes) -> routes.withPublicAccess()
+                                .events(
+                                        STREAM_PATH + "{id}",
+                                        request ->
+                                                ServerSentEvents.of(self.entity(Ticker.class, request.parameter("id"))
+                                                        .watch(new Ticker.Latest()))))
                 .start();
     }
 
