@@ -34,6 +34,7 @@ import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.HeldEffects;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.ScheduledTask;
+import dev.muster.membership.threads.SteadyClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -153,7 +154,11 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
                         durableLog, threads.newElasticPool(threads.named("muster-crdt-log"), MAX_LOG_THREADS));
         Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
         HybridClock clock = new HybridClock(settings.maxClockDrift().toMillis());
-        this.store = new CrdtStore(self.uid(), clock, System::currentTimeMillis);
+        this.store = new CrdtStore(
+                self.uid(),
+                clock,
+                System::currentTimeMillis,
+                new SteadyClock(System::currentTimeMillis, System::nanoTime));
         this.handleContext = new HandleContext(blocking, threads::delayed, new HandleReplication());
         this.values = new StoreBackedValues.TopLevel(store, handleContext);
         this.topics = new PresenceTopics(self, store, handleContext, settings.hideAfter(), System::nanoTime);

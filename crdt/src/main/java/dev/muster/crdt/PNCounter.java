@@ -84,11 +84,7 @@ public record PNCounter(Shard shard, DotStore writes) {
         boolean isZero = decoded.counts.values().stream().allMatch(replicaCount -> replicaCount.value() == 0);
         return isZero
                 ? Delta.EMPTY
-                : shard.written(
-                        replica,
-                        writes.key(),
-                        new Reset(decoded.observedMarkers()).encode(),
-                        decoded.dotsOfResets(write -> true));
+                : shard.written(replica, writes.key(), encodeReset(decoded), decoded.dotsOfResets(write -> true));
     }
 
     /**
@@ -100,7 +96,24 @@ public record PNCounter(Shard shard, DotStore writes) {
         DecodedWrites decoded = new DecodedWrites();
         return decoded.counts.isEmpty()
                 ? Delta.EMPTY
-                : shard.written(replica, writes.key(), new Reset(decoded.observedMarkers()).encode(), writes.dots());
+                : shard.written(replica, writes.key(), encodeReset(decoded), writes.dots());
+    }
+
+    /** Returns whether the record of a reset or a deletion would be small enough for other nodes to read. */
+    @Internal
+    public boolean canReset() {
+        return new DecodedWrites().observedMarkers().size() <= CounterContent.MAX_REPLICAS;
+    }
+
+    private byte[] encodeReset(DecodedWrites decoded) {
+        SortedMap<Long, Marker> observed = decoded.observedMarkers();
+        if (observed.size() > CounterContent.MAX_REPLICAS) {
+            throw new IllegalStateException("the counter [" + writes.key().topLevelName()
+                    + "] has records of more than "
+                    + CounterContent.MAX_REPLICAS + " nodes, so another reset could not be replicated; pause its resets"
+                    + " until those of departed nodes have been collected");
+        }
+        return new Reset(observed).encode();
     }
 
     /**
@@ -119,13 +132,17 @@ public record PNCounter(Shard shard, DotStore writes) {
 
     private Delta retireTotals(long replica, CausalContext departed) {
         DecodedWrites decoded = new DecodedWrites();
+        DecodedWrites.ReplicaCount own = decoded.counts.get(replica);
         List<DecodedWrites.ReplicaCount> retiring = decoded.counts.values().stream()
                 .filter(replicaCount -> replicaCount.replica != replica && replicaCount.dots.leq(departed))
+                .limit(Math.max(
+                        0,
+                        CounterContent.MAX_REPLICAS
+                                - (own == null ? 0 : own.total.takeovers().size())))
                 .toList();
         if (retiring.isEmpty()) {
             return Delta.EMPTY;
         }
-        DecodedWrites.ReplicaCount own = decoded.counts.get(replica);
         Total previous = own == null ? decoded.newTotal(replica, 0) : own.total;
         long total = previous.total();
         List<Takeover> takeovers = new ArrayList<>(previous.takeovers());
@@ -148,6 +165,7 @@ public record PNCounter(Shard shard, DotStore writes) {
     private Delta retireResets(long replica, CausalContext departed) {
         DecodedWrites decoded = new DecodedWrites();
         return decoded.dotsOfResets(write -> departed.contains(write.dot())).isEmpty()
+                        || decoded.resets.size() > CounterContent.MAX_REPLICAS
                 ? Delta.EMPTY
                 : shard.written(
                         replica, writes.key(), new Reset(decoded.resets).encode(), decoded.dotsOfResets(write -> true));

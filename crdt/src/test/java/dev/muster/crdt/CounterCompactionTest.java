@@ -1,11 +1,14 @@
 package dev.muster.crdt;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
+import java.util.Arrays;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the garbage collection of a counter's metadata changes no member's value. */
@@ -47,6 +50,19 @@ class CounterCompactionTest {
         PNCounter collected = counter(addedByC, takenOverByB, resetByA, foldedByB, late);
         assertThat(collected.value()).isZero();
         assertThat(collected.unsettled(A).isEmpty()).isTrue();
+    }
+
+    @Test
+    void a_reset_that_other_nodes_could_not_read_fails() {
+        Delta[] totals = LongStream.rangeClosed(1, CounterContent.MAX_REPLICAS + 1)
+                .mapToObj(replica -> counter().totalled(replica, 1))
+                .toArray(Delta[]::new);
+        PNCounter largest = counter(Arrays.copyOf(totals, CounterContent.MAX_REPLICAS));
+
+        assertThat(largest.reset(A).isEmpty()).isFalse();
+        assertThatIllegalStateException()
+                .isThrownBy(() -> counter(totals).reset(A))
+                .withMessageContaining("[visits] has records of more than 2048 nodes");
     }
 
     @Test

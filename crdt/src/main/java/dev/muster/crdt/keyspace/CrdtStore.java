@@ -16,6 +16,7 @@ import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.ShardHandOver;
 import dev.muster.crdt.causal.Write;
 import dev.muster.crdt.element.SetAliases;
+import dev.muster.membership.threads.ClockRange;
 import dev.muster.membership.wire.Unicode;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -60,6 +61,7 @@ public final class CrdtStore implements Keyspace {
     private final long replica;
     private final HybridClock clock;
     private final LongSupplier wallMillis;
+    private final ClockRange wallClock;
     private final List<ShardHolder> holders = new ArrayList<>();
     private final WeakValueMap<Key, KeySlot> slots = new WeakValueMap<>();
 
@@ -115,13 +117,19 @@ public final class CrdtStore implements Keyspace {
         }
     }
 
+    /** Creates an empty store whose wall clock is never wrong. */
+    public CrdtStore(long replica, HybridClock clock, LongSupplier wallMillis) {
+        this(replica, clock, wallMillis, ClockRange.exactly(wallMillis));
+    }
+
     /**
      * Creates an empty store.
      *
      * @param replica the uid of this node's incarnation
      * @param clock the clock for register timestamps, which must not be used elsewhere afterward
      */
-    public CrdtStore(long replica, HybridClock clock, LongSupplier wallMillis) {
+    public CrdtStore(long replica, HybridClock clock, LongSupplier wallMillis, ClockRange wallClock) {
+        this.wallClock = wallClock;
         this.replica = replica;
         this.clock = clock;
         this.wallMillis = wallMillis;
@@ -483,8 +491,8 @@ public final class CrdtStore implements Keyspace {
     }
 
     @Override
-    public long wallMillis() {
-        return wallMillis.getAsLong();
+    public ClockRange wallClock() {
+        return wallClock;
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.muster.crdt.keyspace;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Shard;
+import dev.muster.membership.threads.ClockRange;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -41,6 +42,6 @@ public interface Keyspace {
      */
     long shortestTimeToLiveMillis(int shardNumber);
 
-    /** Returns this node's wall clock time. */
-    long wallMillis();
+    /** Returns this node's wall clock. */
+    ClockRange wallClock();
 }

@@ -105,7 +105,7 @@ final class KeyExpiry {
     /** Returns the time until a scan can find a changed or an expired key, or {@link Long#MAX_VALUE}. */
     long idleNanos(long nowNanos) {
         long shortestOfPrefixes = prefixes.shortestMillis();
-        long nowMillis = keyspace.wallMillis();
+        long nowMillis = keyspace.wallClock().earliestMillis();
         long idleNanos = Long.MAX_VALUE;
         for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
             long scanNanos = nanosUntilScan(nowNanos, shardNumber, shortestOfPrefixes);
@@ -125,7 +125,8 @@ final class KeyExpiry {
     /** Visits the top-level names. The keys of one name are adjacent, including its hidden ones. */
     private void scan(int shardNumber) {
         Shard shard = keyspace.shard(shardNumber);
-        long nowMillis = keyspace.wallMillis(); // After the snapshot, so that it is later than every write in it.
+        long nowMillis =
+                keyspace.wallClock().latestMillis(); // After the snapshot, so that it is later than every write in it.
         scannedContexts[shardNumber] = shard.context();
         firstExpiryMillis[shardNumber] = Long.MAX_VALUE;
         List<DotStore> group = new ArrayList<>();
@@ -175,7 +176,7 @@ final class KeyExpiry {
             writeStamp(name, new ExpiryStamp(nowMillis, hash));
         } else if (sinceMillis.isEmpty()) {
             write(stamps.key(), current -> new ExpiryStamp(nowMillis, hash).added(current, replica, name));
-        } else if (nowMillis - sinceMillis.getAsLong() < millis) {
+        } else if (keyspace.wallClock().earliestMillis() - sinceMillis.getAsLong() < millis) {
             int shardNumber = stamps.key().shard();
             firstExpiryMillis[shardNumber] = Math.min(firstExpiryMillis[shardNumber], sinceMillis.getAsLong() + millis);
         } else if (ownTime != null && !values.isEmpty()) {
@@ -236,7 +237,9 @@ final class KeyExpiry {
             for (Function<Shard, Delta> step : new ValueDeletion(List.of(value)).toSteps(replica)) {
                 write(
                         key,
-                        shard -> key.type().isCounter() && shard.key(key).hash() != value.hash()
+                        shard -> key.type().isCounter()
+                                        && (shard.key(key).hash() != value.hash()
+                                                || !PNCounter.in(shard, key).canReset())
                                 ? Delta.EMPTY
                                 : step.apply(shard));
             }

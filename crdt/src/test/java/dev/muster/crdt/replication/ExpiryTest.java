@@ -19,6 +19,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ExpiryTest {
     private static final Key COUNTER = Handles.counter("kept/visits");
@@ -63,6 +65,24 @@ class ExpiryTest {
         List.of(0, 1).forEach(cluster::crash);
         start(Duration.ofDays(1), 2);
         assertThat(writeCountAt(2)).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 3600", "1, 3600", "0, -3600", "1, -3600"})
+    void a_clock_that_jumps_expires_nothing_early(int number, long seconds) {
+        start(Duration.ofSeconds(60), 0, 1);
+        cluster.node(1).store.counterSlot(COUNTER).add(3);
+        cluster.runFor(20 * SECOND);
+
+        cluster.node(number).clockJumpMillis = seconds * 1000;
+        cluster.runFor(35 * SECOND);
+        assertThat(List.of(valueAt(0, COUNTER), valueAt(1, COUNTER))).containsOnly(3L);
+
+        cluster.node(1).store.counterSlot(COUNTER).add(1);
+        cluster.runFor(20 * SECOND);
+        cluster.node(number).clockJumpMillis = 0;
+        cluster.runFor(35 * SECOND);
+        assertThat(List.of(valueAt(0, COUNTER), valueAt(1, COUNTER))).containsOnly(4L);
     }
 
     @Test

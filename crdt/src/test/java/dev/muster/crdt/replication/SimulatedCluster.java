@@ -9,6 +9,7 @@ import dev.muster.crdt.presence.PresenceTopics;
 import dev.muster.faults.link.LinkFaults;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.threads.SteadyClock;
 import dev.muster.simulation.VirtualNetwork;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 
 /** Runs several nodes with all production code except the actor, over a virtual network that carries real frames. */
 public final class SimulatedCluster {
@@ -188,14 +190,17 @@ public final class SimulatedCluster {
         /** The sender of the message that is being received. */
         NodeId sender;
 
+        long clockJumpMillis;
+
         private KnownMembers known = KnownMembers.EMPTY;
 
         Node(NodeId id) {
             this.id = id;
             ids.put(id.uid(), id);
             abilitiesOf.put(id, capabilities);
-            this.store =
-                    new CrdtStore(id.uid(), new HybridClock(60_000), () -> WALL_MILLIS + network.nowNanos() / MILLI);
+            LongSupplier wallMillis = () -> WALL_MILLIS + network.nowNanos() / MILLI + clockJumpMillis;
+            this.store = new CrdtStore(
+                    id.uid(), new HybridClock(60_000), wallMillis, new SteadyClock(wallMillis, network::nowNanos));
             this.topics = new PresenceTopics(
                     id, store, Handles.handleContext(Runnable::run), settings.hideAfter(), network::nowNanos);
             this.replicator = new Replicator(id, store, settings, new SplittableRandom(id.uid()), limits);

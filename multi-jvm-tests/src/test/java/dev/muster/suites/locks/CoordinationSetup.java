@@ -22,7 +22,7 @@ final class CoordinationSetup implements NodeSetup {
 
     @Override
     public void prepare(String name, Node.Builder node) {
-        node.coordination();
+        node.coordination().settings(Map.of("muster.accepted-risks", "clock-difference"));
     }
 
     static long acquire(Node node, String name, Duration wait) {

@@ -1,6 +1,5 @@
 package dev.muster.runtime.consumer;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.runtime.consumer.ConsumerShare.StatusReport;
@@ -13,17 +12,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
-import org.slf4j.Logger;
 
 /**
  * The runtime state of one consumer on a started node: its thread pool and its target. All
  * of the consumer's shares (partitions) on the node use the same instance. Thread safe.
  */
 final class AttachedConsumer<V> {
-    private static final Logger LOG = OneLineLogger.of(AttachedConsumer.class);
     private static final Duration VOTE_TIMEOUT = Duration.ofSeconds(5);
 
     private final ConsumerDefinition<V> definition;
@@ -35,7 +31,6 @@ final class AttachedConsumer<V> {
     private final LongAdder failureCount = new LongAdder();
     private final LongAdder skipCount = new LongAdder();
     private final LongAdder erasureCount = new LongAdder();
-    private final AtomicBoolean hasLoggedLateErasureHandler = new AtomicBoolean();
 
     AttachedConsumer(ConsumerDefinition<V> definition, ConsumerHost host) {
         if (definition.handlesErasures() && !host.supportsErasures()) {
@@ -70,19 +65,6 @@ final class AttachedConsumer<V> {
     /** Returns whether the consumer's offsets must stop a release that does not handle erasures. */
     boolean marksOffsets() {
         return handlesErasures() && !host.keepsRollback();
-    }
-
-    /** Logs, once, that a share has handled events before the consumer had an erasure handler. */
-    void logLateErasureHandler() {
-        if (hasLoggedLateErasureHandler.compareAndSet(false, true)) {
-            LOG.warn(
-                    "The consumer [{}] continues from offsets that may have passed erasures without handling them. If"
-                            + " entities of [{}] were erased before it had an erasure handler on all nodes, reset it"
-                            + " and rebuild its output. This also appears when muster.keep-rollback is turned off, and"
-                            + " needs no action if every release had the handler",
-                    name(),
-                    typeName);
-        }
     }
 
     /** Returns the consumer's name and entity type, as in {@code bills|Order}. */

@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.membership.risk.Risk;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.StoreReader.EventPage;
@@ -49,6 +50,9 @@ interface ConsumerHost {
 
     /** Returns whether stored offsets must remain usable by the previous release of the application. */
     boolean keepsRollback();
+
+    /** Throws unless the user has accepted the risk. */
+    void requireAccepted(Risk risk);
 
     /** Returns whether the event log can deliver erasures at all. */
     boolean supportsErasures();

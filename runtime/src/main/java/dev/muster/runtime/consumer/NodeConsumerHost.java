@@ -1,6 +1,8 @@
 package dev.muster.runtime.consumer;
 
 import dev.muster.membership.NodeLease;
+import dev.muster.membership.risk.AcceptedRisks;
+import dev.muster.membership.risk.Risk;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventLog;
@@ -116,6 +118,11 @@ final class NodeConsumerHost implements ConsumerHost {
     @Override
     public boolean keepsRollback() {
         return node.system().settings().config().getBoolean("muster.keep-rollback");
+    }
+
+    @Override
+    public void requireAccepted(Risk risk) {
+        AcceptedRisks.of(node.system().settings().config()).require(List.of(risk));
     }
 
     @Override

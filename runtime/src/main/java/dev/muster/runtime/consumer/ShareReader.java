@@ -124,7 +124,7 @@ final class ShareReader<V> {
             return CompletableFuture.completedFuture(null);
         }
         if (consumer.marksOffsets() && !position.equals(EventOffset.START)) {
-            consumer.logLateErasureHandler();
+            host.requireAccepted(ConsumerFailures.MISSED_ERASURES);
         }
         return consumer.target().replaceOffset(shareId, from, wanted, control).thenRun(() -> {
             offset = wanted;

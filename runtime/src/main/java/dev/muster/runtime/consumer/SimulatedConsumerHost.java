@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.membership.risk.Risk;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.reading.ConsumerLog;
@@ -119,6 +120,10 @@ final class SimulatedConsumerHost implements ConsumerHost {
     public boolean keepsRollback() {
         return false;
     }
+
+    /** A simulation accepts every risk, because it has neither settings nor a way to reset a consumer. */
+    @Override
+    public void requireAccepted(Risk risk) {}
 
     @Override
     public boolean supportsErasures() {

@@ -257,7 +257,10 @@ public final class ClusterJoiner {
         // In this order, because the version of a stranger does not matter.
         return awaitResponses(members)
                 .thenCompose(unused -> forAll(members, handshake::checkVersion))
-                .thenRun(() -> requireCompatible(members));
+                .thenRun(() -> {
+                    handshake.checkClock(members);
+                    requireCompatible(members);
+                });
     }
 
     /** Repeats the handshake until enough members have responded. */

@@ -35,6 +35,7 @@ public sealed interface Hello extends DeadLetterSuppression {
      * @param version its version of this handshake
      * @param markerStatus whether it found the request's marker in its own journal
      * @param settings its values of the downing settings that must be identical on all members
+     * @param clockMillis its wall clock when it responded, or {@link #NO_CLOCK}
      */
     record Response(
             String clusterName,
@@ -43,11 +44,33 @@ public sealed interface Hello extends DeadLetterSuppression {
             JournalIdentity journalIdentity,
             int version,
             MarkerStatus markerStatus,
-            DowningSettingValues settings)
+            DowningSettingValues settings,
+            long clockMillis)
             implements Hello {
+        /** A node of 439c92586 does not send its clock. */
+        static final long NO_CLOCK = 0;
+
+        /** Creates a response that has not been sent yet. */
+        public Response(
+                String clusterName,
+                ProtocolSummary protocolSummary,
+                int shards,
+                JournalIdentity journalIdentity,
+                int version,
+                MarkerStatus markerStatus,
+                DowningSettingValues settings) {
+            this(clusterName, protocolSummary, shards, journalIdentity, version, markerStatus, settings, NO_CLOCK);
+        }
+
+        Response withClock(long millis) {
+            return new Response(
+                    clusterName, protocolSummary, shards, journalIdentity, version, markerStatus, settings, millis);
+        }
+
         /** Returns a copy with the result of looking up a request's marker. */
         Response withMarkerStatus(MarkerStatus status) {
-            return new Response(clusterName, protocolSummary, shards, journalIdentity, version, status, settings);
+            return new Response(
+                    clusterName, protocolSummary, shards, journalIdentity, version, status, settings, clockMillis);
         }
     }
 

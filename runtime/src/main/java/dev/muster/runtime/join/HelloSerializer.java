@@ -100,6 +100,9 @@ public final class HelloSerializer extends SerializerWithStringManifest {
                 .values()
                 .forEach((key, value) ->
                         frame.writeString(key).writeString(ProtocolExcerpt.truncate(value, MAX_TEXT_BYTES)));
+        if (response.clockMillis() != Hello.Response.NO_CLOCK) {
+            frame.writeZigzag(response.clockMillis());
+        }
         return frame.toBytes();
     }
 
@@ -133,7 +136,8 @@ public final class HelloSerializer extends SerializerWithStringManifest {
                 journalIdentity,
                 frame.version(),
                 markerStatus,
-                readSettings(frame));
+                readSettings(frame),
+                frame.remaining() == 0 ? Hello.Response.NO_CLOCK : frame.readZigzag());
     }
 
     private static DowningSettingValues readSettings(FrameReader frame) {

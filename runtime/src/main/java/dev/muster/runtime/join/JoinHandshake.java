@@ -3,6 +3,7 @@ package dev.muster.runtime.join;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.StartFailure;
 import java.time.Duration;
@@ -49,6 +50,7 @@ final class JoinHandshake {
     private final Hello.Response localResponse;
     private final SharedJournalVerifier journalVerifier;
     private final Hello.Request request;
+    private final ClockCheck clocks = new ClockCheck();
     private final Set<NodeId> responded = new ConcurrentSkipListSet<>();
     private final Set<NodeId> unverified = new ConcurrentSkipListSet<>();
     private final Set<NodeId> oldNodes = new ConcurrentSkipListSet<>();
@@ -81,8 +83,13 @@ final class JoinHandshake {
         if (responded.contains(contact) || strangers.containsKey(contact)) {
             return CompletableFuture.completedFuture(null);
         }
+        long sentMillis = System.currentTimeMillis();
         CompletableFuture<@Nullable Void> answered = requestHello(contact)
                 .<Void>handle((response, failure) -> {
+                    if (response instanceof Hello.Response remote) {
+                        clocks.onResponse(
+                                contact.contactPoint(), sentMillis, remote.clockMillis(), System.currentTimeMillis());
+                    }
                     onResponse(contact, response);
                     return null;
                 })
@@ -103,6 +110,16 @@ final class JoinHandshake {
                         new StartFailure(UpgradeGuard.describeTooOld("member " + member.contactPoint())));
             }
         });
+    }
+
+    /** Records an incompatibility if this node's clock is far from those of the members that have responded. */
+    void checkClock(Collection<NodeId> members) {
+        try {
+            AcceptedRisks.of(system.settings().config())
+                    .require(clocks.findRisk(members).stream().toList());
+        } catch (IllegalStateException refused) {
+            incompatibility.complete(new StartFailure(String.valueOf(refused.getMessage()), refused));
+        }
     }
 
     /** Fails unless this node could join through a member. Unlike the other checks, it leaves no trace. */
@@ -246,7 +263,9 @@ final class JoinHandshake {
             CompletionStage<Void> unused = lookups.computeIfAbsent(
                             received.marker(),
                             marker -> journalVerifier.findMarker(marker).toCompletableFuture())
-                    .thenAccept(status -> requester.tell(localResponse.withMarkerStatus(status), ActorRef.noSender()));
+                    .thenAccept(status -> requester.tell(
+                            localResponse.withMarkerStatus(status).withClock(System.currentTimeMillis()),
+                            ActorRef.noSender()));
         }
 
         /** A node that has not joined stays silent, because the requester may belong to an old cluster. */

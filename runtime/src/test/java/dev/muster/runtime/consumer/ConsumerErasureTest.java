@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Erases and damages events on a real node. */
-@Tag("slow")
+@Tag("extended")
 @Tag("real-time")
 class ConsumerErasureTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -63,6 +63,7 @@ class ConsumerErasureTest {
     }
 
     @Test
+    @Tag("slow")
     void a_resumed_consumer_gets_no_event_that_was_erased_during_the_pause() {
         try (Node node = withErasures(withPlainConsumer(shop())).start()) {
             List<EventConsumer> consumers = List.of(node.consumer("plain"), node.consumer("view"));
@@ -84,6 +85,7 @@ class ConsumerErasureTest {
     }
 
     @Test
+    @Tag("slow")
     void a_failing_erasure_is_named_and_can_be_skipped() {
         Node.Builder shop = shop().consumer(
                         "view",
@@ -109,6 +111,7 @@ class ConsumerErasureTest {
     }
 
     @Test
+    @Tag("slow")
     void a_damaged_event_is_named_and_can_be_skipped() throws SQLException {
         try (Node node = withPlainConsumer(shop()).start()) {
             EventConsumer consumer = node.consumer("plain");
@@ -130,6 +133,7 @@ class ConsumerErasureTest {
     }
 
     @Test
+    @Tag("slow")
     void a_reset_lets_a_release_without_the_handler_run_the_consumer() {
         try (Node node = withErasures(shop()).start()) {
             add(node, 1);
@@ -147,6 +151,46 @@ class ConsumerErasureTest {
     }
 
     @Test
+    void a_late_handler_stalls_until_the_consumer_is_reset() {
+        eraseWithoutHandler();
+
+        try (Node node = withErasures(shop()).start()) {
+            EventConsumer view = node.consumer("view");
+            assertThat(awaitStall(view).reason()).contains("reset it and rebuild its output", "missed-erasures");
+            join(view.reset());
+            join(view.resume());
+
+            awaitCalls(registered, "1", "2", "erased o1", "2");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_late_handler_continues_if_that_is_accepted() {
+        eraseWithoutHandler();
+
+        try (Node node = withErasures(shop())
+                .settings(Map.of("muster.accepted-risks", "missed-erasures"))
+                .start()) {
+            add(node, 3);
+
+            awaitCalls(registered, "1", "2", "3");
+        }
+    }
+
+    private void eraseWithoutHandler() {
+        try (Node node = withoutErasures(shop()).start()) {
+            add(node, 1);
+            awaitCalls(registered, "1");
+            erase(node);
+            add(node, 2);
+            await().atMost(PATIENCE).until(() -> registered.contains("2"));
+            registered.remove("gap");
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void keep_rollback_lets_a_release_without_the_handler_continue() {
         try (Node node = withErasures(shop()).start()) {
             add(node, 1);
@@ -167,12 +211,14 @@ class ConsumerErasureTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_with_a_custom_event_log_refuses_an_erasure_handler() {
         assertThatThrownBy(() -> withErasures(shop()).settings(CUSTOM_LOG).start())
                 .hasMessageContaining("[view] handles erasures, which a custom EventLog cannot supply");
     }
 
     @Test
+    @Tag("slow")
     void reading_again_after_a_pause_repeats_no_call_even_if_the_log_repeats_events() {
         try (Node node = withPlainConsumer(shop()).settings(CUSTOM_LOG).start()) {
             add(node, 1);

@@ -2,6 +2,8 @@ package dev.muster.sharding.bridge.startup;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.risk.AcceptedRisks;
+import dev.muster.membership.risk.Risk;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.bridge.TypeProtocols;
@@ -464,12 +466,12 @@ public final class StoreChecks {
         }
         List<Integer> candidates = evidence.consistentShardCounts();
         if (candidates.isEmpty()) {
-            LOG.warn(
-                    "This store has been used with several values of {}. Reminders and unsent "
-                            + "messages that were stored with a value other than {} resume only when their "
-                            + "entity receives a request",
-                    SHARDS,
-                    shards);
+            Risk mixed = new Risk(
+                    "mixed-shard-counts",
+                    "this store has been used with several values of " + SHARDS + ", so reminders and unsent messages"
+                            + " that were stored with a value other than " + shards + " would resume only when their"
+                            + " entity receives a request. Send a request to each entity that may have some");
+            AcceptedRisks.of(config).require(List.of(mixed));
             return;
         }
         String stored = candidates.size() == 1

@@ -349,6 +349,6 @@ public final class ReplyArchive {
     }
 
     private long cutoffMillis() {
-        return platform.currentTimeMillis() - replies.retention().maxAge().toMillis();
+        return platform.earliestMillis() - replies.retention().maxAge().toMillis();
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.behavior;
 
+import dev.muster.membership.threads.ClockRange;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry;
 import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
@@ -60,6 +61,7 @@ public final class DeliveryTracker {
 
     private final TypeProtocol protocol;
     private final ReplyRetention retention;
+    private final ClockRange clock;
     private final long seed;
     private @Nullable DeliveryState deliveryState;
     /**
@@ -102,7 +104,8 @@ public final class DeliveryTracker {
      *
      * @param seed a value that differs between instances
      */
-    public DeliveryTracker(TypeProtocol protocol, ReplyRetention retention, long seed) {
+    public DeliveryTracker(TypeProtocol protocol, ReplyRetention retention, long seed, ClockRange clock) {
+        this.clock = clock;
         this.protocol = protocol;
         this.retention = protocol.isDurable() ? retention.forDurableEntity() : retention;
         this.seed = seed;
@@ -241,8 +244,11 @@ public final class DeliveryTracker {
         boolean isDeferred = reply instanceof BehaviorOutput.DeferReply;
         if (reply != null && !isDeferred && currentInput instanceof IdempotentRequest idempotent) {
             EncodedReply answer = toStoredReply(idempotent.request(), reply);
-            answered = List.of(
-                    new StoredReply(idempotent.key(), WireNames.nameOf(idempotent.request()), nowMillis, answer));
+            answered = List.of(new StoredReply(
+                    idempotent.key(),
+                    WireNames.nameOf(idempotent.request()),
+                    Math.max(nowMillis, clock.latestMillis()),
+                    answer));
         } else if (reply != null && !isDeferred && currentInput instanceof KeyedMessage keyedMessage) {
             EncodedReply answer = toStoredReply(keyedMessage.request(), reply);
             entries.add(
@@ -481,7 +487,7 @@ public final class DeliveryTracker {
 
     private DeliveryState getOrCreateState() {
         if (deliveryState == null) {
-            deliveryState = new DeliveryState(retention, seed);
+            deliveryState = new DeliveryState(retention, seed, clock);
         }
         return deliveryState;
     }
@@ -534,7 +540,7 @@ public final class DeliveryTracker {
         if (pendingChanges.isEmpty()) {
             return snapshot();
         }
-        DeliveryState next = new DeliveryState(retention, seed);
+        DeliveryState next = new DeliveryState(retention, seed, clock);
         next.apply(snapshot());
         next.apply(pendingChanges);
         return next.toFullRecord();

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.delivery;
 
+import dev.muster.membership.threads.ClockRange;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
@@ -36,10 +37,14 @@ public final class DeliveryState {
      */
     public static final String TOMBSTONE_REMINDER = "muster: process tombstone";
 
+    /** Names the reminder that erases a process when its retention has passed. */
+    public static final String PROCESS_END_REMINDER = "workflow: end";
+
     /** An epoch is random, because a count would start over after an erasure. It is stored with at most 18 digits. */
     private static final long PIPE_EPOCH_BOUND = 1L << 56;
 
     private final ReplyRetention retention;
+    private final ClockRange clock;
     private final long seed;
     private final int maxSenders;
     private @Nullable StoredReplies replies;
@@ -59,14 +64,25 @@ public final class DeliveryState {
      * @param seed a value that differs between instances of the entity, used for the outbox's generation id and the
      *     inbox's challenge tokens
      */
-    public DeliveryState(ReplyRetention retention, long seed) {
-        this(retention, seed, retention.maxInboxSenders());
+    public DeliveryState(ReplyRetention retention, long seed, ClockRange clock) {
+        this(retention, seed, retention.maxInboxSenders(), clock);
     }
 
-    DeliveryState(ReplyRetention retention, long seed, int maxSenders) {
+    /** Creates an empty state that trusts the times in its records. */
+    public DeliveryState(ReplyRetention retention, long seed) {
+        this(retention, seed, ClockRange.UNLIMITED);
+    }
+
+    DeliveryState(ReplyRetention retention, long seed, int maxSenders, ClockRange clock) {
+        this.clock = clock;
         this.retention = retention;
         this.seed = seed;
         this.maxSenders = maxSenders;
+    }
+
+    /** Returns whether Muster has set a reminder in order to delete data. */
+    public static boolean isExpiry(Reminder reminder) {
+        return reminder.name().equals(PROCESS_END_REMINDER) || reminder.name().equals(TOMBSTONE_REMINDER);
     }
 
     /** Returns whether the entries set the {@link #TOMBSTONE_REMINDER}. */
@@ -100,7 +116,7 @@ public final class DeliveryState {
         if (archive != null
                 || deliveryRecord.evictedBeforeMillis() != 0
                 || !deliveryRecord.replies().isEmpty()) {
-            replies = replies == null ? new StoredReplies(retention) : replies;
+            replies = replies == null ? new StoredReplies(retention, clock) : replies;
             replies.apply(deliveryRecord, archive);
         }
     }
@@ -307,7 +323,9 @@ public final class DeliveryState {
             replies.removeExpired(nowMillis);
         }
         if (inbox != null) {
-            inbox.expireRepliesBefore((nowMillis - retention.maxAge().toMillis()) * 1000);
+            inbox.expireRepliesBefore((Math.min(nowMillis, clock.earliestMillis())
+                            - retention.maxAge().toMillis())
+                    * 1000);
         }
     }
 

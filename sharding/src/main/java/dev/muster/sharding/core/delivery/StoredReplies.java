@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.delivery;
 
+import dev.muster.membership.threads.ClockRange;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.core.delivery.DeliveryEntry.RepliesArchived;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -52,6 +53,7 @@ public final class StoredReplies {
     private static final int RENEWALS_PER_RETENTION = 10;
 
     private final ReplyRetention retention;
+    private final ClockRange clock;
 
     /** The replies by key, oldest first. All that are archived are older than the others. */
     private final Map<String, StoredReply> archived = new LinkedHashMap<>();
@@ -68,7 +70,8 @@ public final class StoredReplies {
     private @Nullable ArchiveHead head;
     private @Nullable RepliesArchived proposal;
 
-    public StoredReplies(ReplyRetention retention) {
+    public StoredReplies(ReplyRetention retention, ClockRange clock) {
+        this.clock = clock;
         this.retention = retention;
     }
 
@@ -173,10 +176,12 @@ public final class StoredReplies {
         lastArchived = last;
     }
 
-    /** Drops the replies whose retention time has passed. */
+    /** Drops the replies whose retention time has passed. The given time may be that of a node with a wrong clock. */
     public void removeExpired(long nowMillis) {
-        long cutoffMillis = nowMillis - retention.maxAge().toMillis();
-        while (size() > 0 && oldestReply().repliedAtMillis() < cutoffMillis) {
+        long maxAgeMillis = retention.maxAge().toMillis();
+        while (size() > 0
+                && oldestReply().repliedAtMillis() < nowMillis - maxAgeMillis
+                && oldestReply().repliedAtMillis() < clock.earliestMillis() - maxAgeMillis) {
             forget(oldestReply());
         }
     }

@@ -108,7 +108,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         if (tracker == null) {
             long seed = mailbox.platform().random().nextLong(1, Long.MAX_VALUE / 2);
             tracker =
-                    new DeliveryTracker(typeContext().protocol(), typeContext().retention(), seed);
+                    new DeliveryTracker(typeContext().protocol(), typeContext().retention(), seed, mailbox.platform());
         }
         return tracker;
     }

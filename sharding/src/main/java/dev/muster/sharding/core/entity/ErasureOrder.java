@@ -195,7 +195,7 @@ final class ErasureOrder {
         }
         EntityMailbox mailbox = instance.mailbox();
         if (mailbox.backlogIfPresent() == null && mailbox.waitingTellsIfPresent() == null) {
-            waiting.removeExpired(mailbox.platform().currentTimeMillis());
+            waiting.removeExpired(mailbox.platform().earliestMillis());
         }
         return waiting;
     }

@@ -249,7 +249,7 @@ public final class RequestAdmission {
                     && Objects.requireNonNull(instance.getOrCreateTracker().replies())
                             .renew(
                                     answer.reused(),
-                                    instance.mailbox().platform().currentTimeMillis())) {
+                                    instance.mailbox().platform().latestMillis())) {
                 instance.storeDeliveryProgress();
             }
         }

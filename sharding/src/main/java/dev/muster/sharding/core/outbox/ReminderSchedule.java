@@ -11,6 +11,7 @@ import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.core.delivery.DeferredOutboxReply;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
+import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.core.delivery.WaitingRequests;
 import dev.muster.sharding.core.entity.EntityInstance;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,6 +76,12 @@ final class ReminderSchedule {
     }
 
     private void fire(Reminder due) {
+        long earlyMillis = due.dueMillis() - mailbox.platform().earliestMillis();
+        if (earlyMillis > 0 && DeliveryState.isExpiry(due)) { // The wall clock has jumped forward.
+            Objects.requireNonNull(tracker.reminders())
+                    .postponeUntil(due, mailbox.platform().currentTimeMillis() + earlyMillis);
+            return;
+        }
         Turn turn = new ReminderTurn(due);
         List<BehaviorOutput> outputs;
         tracker.beginReminder(due);

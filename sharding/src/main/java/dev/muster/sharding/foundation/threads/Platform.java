@@ -1,9 +1,11 @@
 package dev.muster.sharding.foundation.threads;
 
+import dev.muster.membership.threads.ClockRange;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.membership.threads.ScheduledTask;
+import dev.muster.membership.threads.SteadyClock;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,7 +23,7 @@ import org.apache.pekko.actor.Extension;
  * replace them, so that the same code runs on one thread in virtual time and a seed reproduces a run. Code that runs in
  * both must therefore get them from here.
  */
-public interface Platform {
+public interface Platform extends ClockRange {
     /** Returns the platform of an actor system. A simulated system's scheduler is also its platform. */
     static Platform of(ClassicActorSystemProvider system) {
         return system.classicSystem().scheduler() instanceof Platform simulated ? simulated : Real.ID.get(system);
@@ -32,6 +34,16 @@ public interface Platform {
     long currentTimeMillis();
 
     Instant now();
+
+    @Override
+    default long earliestMillis() {
+        return currentTimeMillis();
+    }
+
+    @Override
+    default long latestMillis() {
+        return currentTimeMillis();
+    }
 
     /**
      * Returns how long code that waits for a wall-clock time may sleep before it checks whether the clock has jumped.
@@ -79,6 +91,7 @@ public interface Platform {
         private final NodeThreads threads;
         private final CoarseTimeouts timeouts;
         private final StoreOutage storeOutage = new StoreOutage(System::nanoTime);
+        private final SteadyClock steadyClock = new SteadyClock(System::currentTimeMillis, System::nanoTime);
 
         private Real(NodeThreads threads) {
             this.threads = threads;
@@ -103,6 +116,16 @@ public interface Platform {
         @Override
         public Instant now() {
             return Instant.now();
+        }
+
+        @Override
+        public long earliestMillis() {
+            return steadyClock.earliestMillis();
+        }
+
+        @Override
+        public long latestMillis() {
+            return steadyClock.latestMillis();
         }
 
         @Override

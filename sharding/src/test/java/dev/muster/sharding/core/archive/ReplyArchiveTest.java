@@ -238,7 +238,7 @@ class ReplyArchiveTest {
         return (Platform) Proxy.newProxyInstance(
                 Platform.class.getClassLoader(),
                 new Class<?>[] {Platform.class},
-                (proxy, method, arguments) -> method.getName().equals("currentTimeMillis")
+                (proxy, method, arguments) -> method.getName().endsWith("Millis")
                         ? (Object) nowMillis
                         : method.invoke(Platform.Real.INSTANCE, arguments));
     }

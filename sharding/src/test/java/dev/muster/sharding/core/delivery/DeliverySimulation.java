@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.delivery;
 
+import dev.muster.membership.threads.ClockRange;
 import dev.muster.sharding.core.delivery.DeliveryEntry.EvictionWatermark;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.MessageSettled;
@@ -177,7 +178,11 @@ final class DeliverySimulation {
 
         private DeliveryState newLedger() {
             int chance = random.nextInt(1 << 30);
-            return new DeliveryState(ReplyRetention.DEFAULT, 1L + (fault == Fault.LIVES_ON ? 0 : chance), MAX_SENDERS);
+            return new DeliveryState(
+                    ReplyRetention.DEFAULT,
+                    1L + (fault == Fault.LIVES_ON ? 0 : chance),
+                    MAX_SENDERS,
+                    ClockRange.UNLIMITED);
         }
 
         /** Erases the entity if that is allowed. Its next generation may run on a node whose clock is behind. */

@@ -3,6 +3,7 @@ package dev.muster.sharding.core.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.threads.ClockRange;
 import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.MessageSettled;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
@@ -196,7 +197,7 @@ class DeliveryStateTest {
 
     @Test
     void eviction_keeps_up_with_new_senders_although_each_query_takes_many_writes() {
-        DeliveryState deliveryState = new DeliveryState(new ReplyRetention(HOUR, 100), 1, 10);
+        DeliveryState deliveryState = new DeliveryState(new ReplyRetention(HOUR, 100), 1, 10, ClockRange.UNLIMITED);
         List<List<HandledMessage>> queriesByWrite = new ArrayList<>();
 
         for (int write = 0; write < 2000; write++) {
@@ -213,7 +214,7 @@ class DeliveryStateTest {
 
     @Test
     void senders_that_never_confirm_settlement_do_not_block_the_eviction_of_others() {
-        DeliveryState deliveryState = new DeliveryState(new ReplyRetention(HOUR, 100), 1, 2);
+        DeliveryState deliveryState = new DeliveryState(new ReplyRetention(HOUR, 100), 1, 2, ClockRange.UNLIMITED);
         for (int sender = 0; sender < 100; sender++) {
             deliveryState.apply(new DeliveryRecord(0, List.of(), List.of(handled("s" + sender))));
         }

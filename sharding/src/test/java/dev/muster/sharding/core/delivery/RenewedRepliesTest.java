@@ -2,6 +2,7 @@ package dev.muster.sharding.core.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.threads.ClockRange;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -12,7 +13,8 @@ import org.junit.jupiter.api.Test;
 class RenewedRepliesTest {
     private static final long NOW_MILLIS = Duration.ofMinutes(30).toMillis();
 
-    private final StoredReplies replies = new StoredReplies(new ReplyRetention(Duration.ofHours(1), 3));
+    private final StoredReplies replies =
+            new StoredReplies(new ReplyRetention(Duration.ofHours(1), 3), ClockRange.UNLIMITED);
 
     private static StoredReply reply(String key, long millis) {
         return new StoredReply(new IdempotencyKey(key, 0), "Add", millis, EncodedReply.success(Cbor.EMPTY));
