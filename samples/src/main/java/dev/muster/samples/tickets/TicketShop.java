@@ -113,12 +113,7 @@ public final class TicketShop {
                 .events(
                         "/live/orders",
                         request -> ServerSentEvents.of(orders(node, request).watch(ORDERS_PER_PAGE)));
-        routes.post(
-                "/rush",
-                request -> startRush(
-                        node,
-                        request.header("Idempotency-Key")
-                                .orElseGet(() -> UUID.randomUUID().toString())));
+        routes.post("/rush", request -> startRush(node, request));
         routes.withPublicAccess()
                 .events(
                         "/concerts/{id}/seats",
@@ -186,9 +181,15 @@ public final class TicketShop {
     }
 
     /** Places and checks out more orders than the payment provider accepts at once, for a concert of their own. */
-    private static WebResponse startRush(Node node, String key) {
+    private static WebResponse startRush(Node node, WebRequest http) {
+        String key =
+                http.header("Idempotency-Key").orElseGet(() -> UUID.randomUUID().toString());
         String name = "rush-" + Integer.toHexString(key.hashCode());
-        node.entity(Customer.class, name).once(key).await(new Customer.Deposit(ORDERS_PER_RUSH * PRICE_CENTS));
+        WebResponse deposit =
+                askOnce(node.entity(Customer.class, name), new Customer.Deposit(ORDERS_PER_RUSH * PRICE_CENTS), http);
+        if (deposit.status() != 200) {
+            return deposit;
+        }
         for (int seat = 1; seat <= ORDERS_PER_RUSH; seat++) {
             EntityRef<Order> order = node.entity(Order.class, name + "-" + seat);
             order.tell(Order.start(new Order.Plan(name, name, new TreeSet<>(List.of("R" + seat)), PRICE_CENTS)));
