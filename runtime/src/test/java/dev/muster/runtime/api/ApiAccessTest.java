@@ -19,6 +19,7 @@ import dev.muster.runtime.api.ShopApi.Till;
 import dev.muster.runtime.live.Recorder;
 import dev.muster.runtime.web.HttpProblem;
 import dev.muster.runtime.web.ServerSentEvent;
+import dev.muster.runtime.web.StreamClient;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.Request;
@@ -237,6 +238,17 @@ class ApiAccessTest {
                 .join();
 
         assertProblem(response, ProblemType.FORBIDDEN);
+    }
+
+    @Test
+    void a_watch_whose_caller_a_server_has_authenticated_needs_a_check_or_a_session() {
+        ApiRequest request =
+                new ApiRequest("GET", "/entities/Till/w/Get/watch", "", caller().withPrincipal("ann"), new byte[0]);
+        ApiResponse response = send(shop.open("", Api::allowAnyCaller), request).join();
+        StreamClient client = new StreamClient(name -> null, name -> null);
+
+        assertThatThrownBy(() -> client.openInSession(response.events(), null, Runnable::run))
+                .hasMessageContaining("api.checkWatches(");
     }
 
     @Test
