@@ -26,12 +26,20 @@ public final class LogSanitizer {
 
     /**
      * Returns {@code failure} itself if it is safe to log. If its message, or that of a cause or suppressed exception,
-     * needs escaping, returns a substitute with escaped messages and the same stack traces.
+     * needs escaping, returns a substitute with escaped messages and the same stack traces. If its methods throw, the
+     * substitute has only its class name and stack trace.
      */
     public static @Nullable Throwable sanitize(@Nullable Throwable failure) {
-        return failure == null || !needsEscaping(failure, newIdentitySet())
-                ? failure
-                : new SanitizedException(failure, newIdentitySet());
+        if (failure == null) {
+            return null;
+        }
+        try {
+            return needsEscaping(failure, newIdentitySet())
+                    ? new SanitizedException(failure, newIdentitySet())
+                    : failure;
+        } catch (Throwable unprintable) { // An exception's methods may be application code.
+            return new SanitizedException(failure);
+        }
     }
 
     private static String escape(String text) {
@@ -70,6 +78,8 @@ public final class LogSanitizer {
         if (!seen.add(failure)) {
             return false;
         }
+        // The logging backend calls these methods too, where a failure would reach the code that logs.
+        Object[] unused = {failure.getMessage(), failure.getStackTrace().length};
         String text = failure.toString();
         if (text != null && sanitize(text) != text) {
             return true;
@@ -89,6 +99,11 @@ public final class LogSanitizer {
     /** A copy of an exception for logging, with an escaped message and the original stack trace. */
     private static final class SanitizedException extends Exception {
         private static final long serialVersionUID = 1L;
+
+        SanitizedException(Throwable unprintable) {
+            super(unprintable.getClass().getName() + ", which cannot be printed");
+            setStackTrace(ThrowableText.stackTraceOf(unprintable));
+        }
 
         SanitizedException(Throwable failure, Set<Throwable> seen) {
             super(sanitize(String.valueOf(failure)));

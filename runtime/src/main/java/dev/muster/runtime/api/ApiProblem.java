@@ -174,17 +174,8 @@ public final class ApiProblem extends RuntimeException {
                 : problem.detail() + " " + KEY_ADVICE;
     }
 
-    /** Logging calls methods of the exception, which the application may have overridden. */
     private static void log(Level level, String message, Throwable failure) {
-        try {
-            LOG.atLevel(level).setCause(failure).log(message);
-        } catch (RuntimeException | StackOverflowError unprintable) {
-            LOG.atLevel(level)
-                    .log(
-                            "{}: [{}], which cannot be printed",
-                            message,
-                            failure.getClass().getName());
-        }
+        LOG.atLevel(level).setCause(failure).log(message);
     }
 
     /** Returns the RFC 9457 problem document, on one line. */

@@ -602,12 +602,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         Objects.requireNonNull(consumer).failureCount().increment();
         Throwable thrown = pendingCause.getAndSet(null);
         if (failure == null || !failure.stall().describe().equals(reason)) {
-            try {
-                LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason, thrown);
-                // Logging the exception calls its methods, which are user code and may throw.
-            } catch (Throwable unprintable) {
-                LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason);
-            }
+            LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason, thrown);
         }
         boolean isStoreFailure = consumer.host().platform().storeOutage().explains(thrown) || phase == Phase.READING;
         closeReaderAndScheduleRetry(new Failure(phase, stall), isStoreFailure ? BACKOFF.forStore() : BACKOFF);

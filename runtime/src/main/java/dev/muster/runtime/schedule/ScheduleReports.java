@@ -30,11 +30,7 @@ final class ScheduleReports {
         failedFunctions.merge(schedule, 1L, Long::sum);
         String message = "Failed to compute the entity id or the request of the schedule [{}] for {}, so this node does"
                 + " not send that occurrence. Fix the functions of its CronSchedule";
-        try {
-            LOG.warn(message, schedule, occurrence, cause);
-        } catch (Throwable unprintable) { // The logger calls the exception's methods, which are user code.
-            LOG.warn(message, schedule, occurrence);
-        }
+        LOG.warn(message, schedule, occurrence, cause);
     }
 
     /** Logs less and less often, because a schedule may do this every minute. */

@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.log.ThrowableText;
 import dev.muster.membership.wire.Unicode;
 import java.util.concurrent.CompletionException;
 
@@ -14,10 +15,6 @@ final class Failures {
     }
 
     static String describe(Throwable failure) {
-        try {
-            return Unicode.abbreviate(unwrap(failure).toString(), MAX_LENGTH);
-        } catch (Throwable broken) { // The exception's own methods are user code too, and may throw.
-            return failure.getClass().getName();
-        }
+        return Unicode.abbreviate(ThrowableText.describeUnwrapped(failure), MAX_LENGTH);
     }
 }

@@ -387,11 +387,7 @@ final class TableFiller {
 
     private void logFailure(String id, RowLoader.Failure failure) {
         String format = "The view [{}] has no current row for {} [{}], and will retry: [{}]";
-        try {
-            LOG.warn(format, name.view(), name.entityType(), id, failure.reason(), failure.cause());
-        } catch (Throwable unprintable) { // Logging the exception calls its methods, which are user code.
-            LOG.warn(format, name.view(), name.entityType(), id, failure.reason());
-        }
+        LOG.warn(format, name.view(), name.entityType(), id, failure.reason(), failure.cause());
     }
 
     private void addRow(String id, Row row) {

@@ -259,7 +259,7 @@ final class HttpCall {
                 ((RequestHeaders) parsed.headers()).setProtectedByKey(false);
             }
             response = routes.errors().of(thrown, parsed, hadNodeStopped);
-        } catch (RuntimeException | StackOverflowError unprintable) { // The exception's own methods are user code.
+        } catch (Throwable unprintable) { // The exception's own methods are user code.
             response = WebResponse.problem(500, "the request failed");
         }
         send(response);

@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.membership.log.ThrowableText;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.BlockingService;
 import dev.muster.sharding.RequestOutcome;
@@ -216,9 +217,8 @@ public final class ServiceCallAttempt {
         RequestRejected rejected =
                 cause instanceof RequestRejected typed && typed.outcome() != RequestOutcome.UNKNOWN ? typed : null;
         boolean isRejected = rejected != null;
-        String reason = cause == null
-                ? ""
-                : isRejected ? String.valueOf(cause.getMessage()) : StepInvoker.describeFailure(cause);
+        String reason =
+                cause == null ? "" : isRejected ? String.valueOf(cause.getMessage()) : ThrowableText.describe(cause);
         Result result = cause == null
                 ? Result.success(value)
                 : rejected != null ? Result.rejection(WorkflowRejections.codeForCaller(rejected), reason) : null;

@@ -1,6 +1,7 @@
 package dev.muster.sharding.workflow;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.log.ThrowableText;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -47,7 +48,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
             return function.get();
         } catch (Throwable thrown) {
             logFailure("Function", step, thrown);
-            return new StepFunctionFailed(describeFailure(thrown));
+            return new StepFunctionFailed(ThrowableText.describe(thrown));
         }
     }
 
@@ -70,7 +71,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
             newPlan = step.runKeepFunction(plans().decode(encoded), result);
         } catch (Throwable thrown) {
             logFailure("Function keep(...)", step, thrown);
-            return new KeepResult<>(plan, describeFailure(thrown), false);
+            return new KeepResult<>(plan, ThrowableText.describe(thrown), false);
         }
         try {
             byte[] newEncoded = plans().encode(newPlan);
@@ -86,7 +87,9 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
                             false);
         } catch (Throwable thrown) { // The plan's constructor and accessors are user code too.
             return new KeepResult<>(
-                    plan, "the result of [" + step.name() + "] cannot be stored: " + describeFailure(thrown), true);
+                    plan,
+                    "the result of [" + step.name() + "] cannot be stored: " + ThrowableText.describe(thrown),
+                    true);
         }
     }
 
@@ -131,26 +134,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
         }
     }
 
-    /** Returns a non-empty description of a failure, even if the exception's own {@code toString} throws. */
-    static String describeFailure(Throwable thrown) {
-        try {
-            String text = thrown.toString();
-            return text.isEmpty() ? thrown.getClass().getName() : text;
-        } catch (Throwable secondaryFailure) {
-            return thrown.getClass().getName();
-        }
-    }
-
     private void logFailure(String functionName, StepDefinition<?, ?> step, Throwable thrown) {
-        try {
-            LOG.warn("{} of step [{}] failed in workflow {}", functionName, step.name(), workflow, thrown);
-        } catch (Throwable secondaryFailure) { // The logger calls the exception's methods, which may throw.
-            LOG.warn(
-                    "{} of step [{}] failed in workflow {}: [{}]",
-                    functionName,
-                    step.name(),
-                    workflow,
-                    describeFailure(thrown));
-        }
+        LOG.warn("{} of step [{}] failed in workflow {}", functionName, step.name(), workflow, thrown);
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.membership.log.ThrowableText;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UndoContext;
@@ -647,7 +648,7 @@ final class Transition<P> {
         } catch (Throwable unreadable) { // Decoding runs the signal's constructor, which is user code.
             main.saga()
                     .onUserCodeFailed("this release cannot read the signal that was stored for ["
-                            + main.progress().step() + "]: " + StepInvoker.describeFailure(unreadable));
+                            + main.progress().step() + "]: " + ThrowableText.describe(unreadable));
             return true;
         }
         if (applySignal(signal, context.signals().contextOf(name))) {
