@@ -140,8 +140,13 @@ class ShardingTest {
     }
 
     @Test
-    void a_handler_failure_is_logged_once_with_its_stack_trace_and_escaped_line_breaks() {
-        EntityRef<Gadget> gadget = sharding.entity(Gadget.class, "loud\nERROR");
+    void a_handler_failure_is_logged_once_with_its_stack_trace_and_escaped_line_breaks(@TempDir Path folder) {
+        ActorTestKit fresh = TestNode.start(folder, Map.of()); // The shared node has already logged this failure.
+        EntityRef<Gadget> gadget = Sharding.start(
+                        fresh.system(),
+                        List.of(new EntityType<>(Gadget.class, Gadget::new, TestNode.PATIENT)),
+                        ShardingSettings.defaults().withShards(1))
+                .entity(Gadget.class, "loud\nERROR");
 
         CapturedLog log = new CapturedLog();
         try (log) {
@@ -149,9 +154,11 @@ class ShardingTest {
                     .isThrownBy(() -> gadget.await(new Gadget.Explode("too\nhot")));
             // The entity has restarted, so its failure has been logged.
             assertThat(gadget.await(new Gadget.Ticks())).isZero();
+        } finally {
+            fresh.shutdownTestKit();
         }
 
-        assertThat(log.containing("")).singleElement().satisfies(line -> {
+        assertThat(log.containing("Gadget [")).singleElement().satisfies(line -> {
             assertThat(line.getFormattedMessage())
                     .isEqualTo("Gadget [loud\\nERROR] failed and restarts from its stored state");
             assertThat(line.getThrowableProxy().getMessage()).isEqualTo("java.lang.IllegalStateException: too\\nhot");

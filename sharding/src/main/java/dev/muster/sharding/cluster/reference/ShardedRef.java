@@ -508,6 +508,12 @@ public final class ShardedRef<E extends Entity<E>>
         if (holder != null && holder.defersSends()) {
             reserveRoom(holder, delivery);
         }
+        if (holder != null
+                && holder.id().equals(id)
+                && holder.typeName().equals(delivery.entityType())
+                && holder.isDoingOwnWork()) {
+            holder.startWork().onOwnTell(payload);
+        }
         boolean isDeferred = holder != null && holder.tryDeferRequest(asDeferredTell(() -> sendDeferred(delivery)));
         if (!isDeferred) {
             send(delivery);

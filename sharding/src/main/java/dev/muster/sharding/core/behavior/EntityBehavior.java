@@ -71,6 +71,7 @@ public final class EntityBehavior {
     private String storedTypeName = "";
     private boolean isActivating;
     private boolean isServingSender;
+    private final StartWork startWork = new StartWork();
     private ActivationTell.@Nullable Batch activationTells;
     private boolean isWaitingForbidden;
     private @Nullable Instant frozenNow;
@@ -354,6 +355,10 @@ public final class EntityBehavior {
     /** Returns whether the caller is {@code onActivate}, or the handler of a timer, a reminder, a pipe or an own tell. */
     public boolean isDoingOwnWork() {
         return sideEffects.isInUserCode(Objects.requireNonNull(environment).currentThread()) && !isServingSender;
+    }
+
+    public StartWork startWork() {
+        return startWork;
     }
 
     /** See {@link ActivationTell.Batch#replaces}. */

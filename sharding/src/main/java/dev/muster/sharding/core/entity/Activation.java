@@ -9,6 +9,7 @@ import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.EntityBehavior;
+import dev.muster.sharding.core.behavior.StartWork;
 import dev.muster.sharding.core.delivery.Reminders;
 import dev.muster.sharding.core.delivery.WakeupSchedule;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
@@ -390,11 +391,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                                 storeName() + " rejected the write", causeOf(subject), Commit.Failure.FINAL);
             case REFUSE_UNSTARTED_WRITE -> throw turns().onLeaseLostBeforeWrite();
             case LOG_STORE_FAILURE ->
-                LOG.warn(
-                        "Deactivating [{}] because {} failed: [{}]",
-                        label(),
-                        storeName(),
-                        causeOf(subject).toString());
+                logFailureBriefly(LOG, "is deactivated because " + storeName() + " failed", causeOf(subject));
             case FAIL_WRITE ->
                 turns().onWriteFailed(
                                 storeName() + " failed the write",
@@ -429,7 +426,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
             case RECORD_FAILURE -> {
                 boolean isCausedByStore = isStoreFailure(subject instanceof Throwable cause ? cause : null);
-                entities().restartTracker().recordFailure(entityId(), platform().nanoTime(), isCausedByStore);
+                entities()
+                        .restartTracker()
+                        .recordFailure(entityId(), platform().nanoTime(), isCausedByStore, isInStartWork());
                 isOnFailureStreak = true;
             }
             case CHECK_BACKOFF -> perform(lifecycle().restartOrBackOff(conditions));
@@ -489,6 +488,8 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         boolean keepsStreak = isOnFailureStreak
                 && (input.kind() instanceof Input.Poll
                         || (input.message() instanceof FeatureInput feature && feature.isObsolete()));
+        StartWork startWork = requireInstance().behavior().startWork();
+        startWork.setRunning(input.claimStartWork(startWork));
         input.handle(requireInstance());
         keepsStreak |= turns().takeIgnoredFailure();
         if (turns().isAwaitingRevival()) {
@@ -550,7 +551,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     private void onHandlerFailed(EntityFailure failure) {
         runInContext(failure.context(), () -> {
-            LOG.warn("{}", failure.getMessage(), failure.getCause());
+            logFailure(LOG, EntityFailure.ACTIVITY, failure.userCause());
             return failure;
         });
         perform(lifecycle().onHandlerFailed(failure.skipsBackoff()), failure.getCause());
@@ -700,10 +701,10 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             LOG.debug("{} still cannot start: [{}]", label(), cause.toString());
         } else if (obstacle == RequestObstacle.ROLLOUT) {
             entities().rejector().logUnreadData(label(), cause);
-        } else if (isOnFailureStreak || cause instanceof NotOwner) {
-            LOG.warn("{} could not start: [{}]", label(), cause.toString());
-        } else { // Log the stack trace only for the first failure of a streak.
-            LOG.warn("{} could not start", label(), cause);
+        } else if (cause instanceof NotOwner) {
+            logFailureBriefly(LOG, "could not start", cause);
+        } else {
+            logFailure(LOG, "could not start", cause);
         }
         // onActivate may also throw the NotOwner of an entity that it has awaited.
         boolean isForLackOfLease = cause instanceof NotOwner && (!isFromUserCode || !hasLease());
@@ -724,7 +725,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         try {
             turns().onCommitted(() -> {});
         } catch (EntityFailure failure) { // The caller has already received the failure.
-            LOG.warn("[{}] was erased, but its thenReply or thenRun function failed", label(), failure.getCause());
+            logFailure(LOG, "was erased, but its thenReply or thenRun function failed", failure.userCause());
         }
         shard().rescheduleWakeup(entityId(), WakeupSchedule.NEVER);
         endFailureStreak();
@@ -744,9 +745,14 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     private void endFailureStreak() {
         if (isOnFailureStreak) {
-            isOnFailureStreak = false;
-            resetRestartBackoff();
+            isOnFailureStreak = entities()
+                    .restartTracker()
+                    .recordSuccess(entityId(), platform().nanoTime(), isInStartWork());
         }
+    }
+
+    private boolean isInStartWork() {
+        return instance != null && instance.behavior().startWork().isRunning();
     }
 
     private void tellAfterBackoff(Control command) {

@@ -34,12 +34,11 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     @Override
     public boolean canRestart() {
         InputQueue queue = mailbox.queueIfPresent();
-        return isShardStopping()
+        FailureStreak streak = mailbox.entities().restartTracker().failureStreak(mailbox.entityId());
+        // A stopping shard cannot wait for a backoff, but a start that would only fail again is of no use to it.
+        return (isShardStopping() && (!streak.isCausedByStart() || hasQueuedRequests()))
                 || (queue != null && queue.stash().hasBackedOffTells())
-                || mailbox.entities()
-                        .restartTracker()
-                        .failureStreak(mailbox.entityId())
-                        .canRestart(mailbox.platform().nanoTime());
+                || streak.canRestart(mailbox.platform().nanoTime());
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.behavior.StartWork;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.observation.TraceContext;
@@ -93,6 +94,11 @@ interface EntityInput {
     /** Returns what identifies the copies of the input, or null if they cannot be recognized. */
     default @Nullable KeyedRequestId keyedId() {
         return null;
+    }
+
+    /** Returns whether the input is {@link StartWork}. Is called once, before {@link #handle}. */
+    default boolean claimStartWork(StartWork startWork) {
+        return message() instanceof FeatureInput feature && feature.isStartWork();
     }
 
     /** Is called when the input is next. Returns false if it now waits behind a blocked one, or was too late. */

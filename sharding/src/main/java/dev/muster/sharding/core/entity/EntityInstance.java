@@ -362,7 +362,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         }
         Throwable failure = turns.runCallback(new Turn(this, null), behavior::passivate);
         if (failure != null) {
-            LOG.warn("{} failed in onPassivate", mailbox.label(), failure);
+            mailbox.logFailure(LOG, "failed in onPassivate", failure);
         }
         writeIfNeeded();
     }

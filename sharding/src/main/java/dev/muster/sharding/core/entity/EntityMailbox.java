@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.membership.log.ThrowableText;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.keyed.ParkedRequest;
@@ -29,6 +30,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * The part of an {@link Activation} that outlives the entity's instances: its identity, its queues and its
@@ -517,4 +519,22 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Returns whether the failure that is being handled is attributed to the store, which limits its backoff. */
     public abstract boolean isStoreFailure(@Nullable Throwable cause);
+
+    /** Logs a failure of the entity, or only counts it if an entity of its type has recently failed in the same way. */
+    public final void logFailure(Logger log, String activity, Throwable cause) {
+        if (isNewFailure(activity, cause)) {
+            log.warn("{} {}", label(), activity, cause);
+        }
+    }
+
+    /** Like {@link #logFailure}, without the stack trace, which says nothing about a failure of the store or the lease. */
+    public final void logFailureBriefly(Logger log, String activity, Throwable cause) {
+        if (isNewFailure(activity, cause)) {
+            log.warn("{} {}: [{}]", label(), activity, ThrowableText.describe(cause));
+        }
+    }
+
+    private boolean isNewFailure(String activity, Throwable cause) {
+        return entities().repeatedFailures().isNew(label(), activity, cause);
+    }
 }

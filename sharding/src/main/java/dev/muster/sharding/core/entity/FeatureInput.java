@@ -21,6 +21,11 @@ public interface FeatureInput {
         return false;
     }
 
+    /** Returns whether the input follows from the instance's start alone, so that a restart would repeat it. */
+    default boolean isStartWork() {
+        return false;
+    }
+
     /** Returns whether {@link #handle} will run no handler, so that it says nothing about the entity's health. */
     default boolean isObsolete() {
         return false;

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.log.RepeatedFailures;
 import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.TypeStorage;
@@ -58,6 +59,7 @@ public final class LocalEntities {
     private final int maxQueuedRequests;
     private final RestartTracker restartTracker;
     private final RequestRejector rejector;
+    private final RepeatedFailures repeatedFailures;
     private final PassivationPolicy<MailboxRunner> passivation;
     private final Semaphore wakeupPermits = new Semaphore(MAX_CONCURRENT_WAKEUPS);
     private final Queue<StoppingShard> stoppingShards = new ConcurrentLinkedQueue<>();
@@ -102,6 +104,9 @@ public final class LocalEntities {
                 Math.max(DEFAULT_MAX_QUEUED_REQUESTS, typeContext.settings().heldMessages());
         this.restartTracker = new RestartTracker(typeContext.settings().restartBackoff());
         this.rejector = new RequestRejector(counters, restartTracker, platform);
+        this.repeatedFailures = new RepeatedFailures(
+                platform::nanoTime,
+                task -> platform.scheduleAsHeartbeat(() -> scheduleOnce(RepeatedFailures.INTERVAL, task)));
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
     }
 
@@ -198,6 +203,10 @@ public final class LocalEntities {
 
     public Cancellable scheduleOnce(Duration delay, Runnable task) {
         return system.scheduler().scheduleOnce(delay, task, entityDispatcher);
+    }
+
+    RepeatedFailures repeatedFailures() {
+        return repeatedFailures;
     }
 
     public RestartTracker restartTracker() {

@@ -136,11 +136,11 @@ public final class RequestAdmission {
         BehaviorOutput refusal = instance.checkRequest(request, delivery.context());
         if (refusal instanceof BehaviorOutput.Fail fail) {
             counters.failures.increment();
-            LOG.warn(
-                    "{} failed to check the request [{}]",
-                    delivery.label(),
-                    WireNames.displayName(request.getClass()),
-                    fail.cause());
+            instance.mailbox()
+                    .logFailure(
+                            LOG,
+                            "failed to check the request [" + WireNames.displayName(request.getClass()) + "]",
+                            fail.cause());
             delivery.replyTo()
                     .fail(
                             ReplyStatus.ENTITY_FAILED,

@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.entity;
 
+import dev.muster.sharding.core.behavior.StartWork;
 import dev.muster.sharding.core.keyed.KeyedRequestId;
 import dev.muster.sharding.core.lifecycle.Input;
 import dev.muster.sharding.foundation.protocol.RolloutGuard;
@@ -140,6 +141,11 @@ final class RequestInput extends Mailbox.MessageNode {
         InputQueue queue = mailbox.queueIfPresent();
         return !(queue != null && delivery.isFromCaller() && queue.tryQueueBehindBlocked(delivery))
                 && mailbox.tryStart(delivery);
+    }
+
+    @Override
+    public boolean claimStartWork(StartWork startWork) {
+        return startWork.claim(delivery);
     }
 
     @Override

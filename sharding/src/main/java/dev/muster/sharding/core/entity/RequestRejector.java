@@ -2,6 +2,7 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.LogQuota;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.log.ThrowableText;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.foundation.protocol.ShardingStats;
@@ -255,11 +256,10 @@ public final class RequestRejector {
 
     /** Formats an exception for the error text that the caller receives. */
     public static String describeFailure(Throwable cause) {
+        String message = ThrowableText.messageOf(cause);
         if (cause instanceof UnserializableMessage) {
-            return String.valueOf(cause.getMessage());
+            return String.valueOf(message);
         }
-        return cause.getMessage() == null
-                ? cause.getClass().getSimpleName()
-                : cause.getClass().getSimpleName() + ": " + cause.getMessage();
+        return cause.getClass().getSimpleName() + (message == null ? "" : ": " + message);
     }
 }

@@ -34,7 +34,7 @@ public final class RestartTracker {
     }
 
     /** Records a failure and returns the updated streak, which contains the earliest restart time. */
-    FailureStreak recordFailure(String entityId, long nowNanos, boolean isCausedByStore) {
+    FailureStreak recordFailure(String entityId, long nowNanos, boolean isCausedByStore, boolean isStartWork) {
         if (failuresSinceCleanup.incrementAndGet() >= Math.max(MIN_FAILURES_BETWEEN_CLEANUPS, streaks.size())) {
             failuresSinceCleanup.set(0);
             streaks.values().removeIf(streak -> streak.isExpired(backoff, nowNanos));
@@ -45,11 +45,24 @@ public final class RestartTracker {
         }
         return streaks.compute(entityId, (key, before) -> {
             FailureStreak streak = before == null ? FailureStreak.NONE : before;
-            return isCausedByStore ? streak.withStoreFailure(backoff, nowNanos) : streak.withFailure(backoff, nowNanos);
+            FailureStreak after = isCausedByStore
+                    ? streak.withStoreFailure(backoff, nowNanos)
+                    : streak.withFailure(backoff, nowNanos);
+            return isStartWork ? after.causedByStart() : after;
         });
     }
 
-    /** Clears an entity's failures after it has handled an input successfully. */
+    /** Records that an entity has handled an input successfully, and returns whether its streak continues. */
+    boolean recordSuccess(String entityId, long nowNanos, boolean isStartWork) {
+        setUnreadReason(entityId, null);
+        FailureStreak remaining = streaks.computeIfPresent(entityId, (key, before) -> {
+            FailureStreak after = before.withSuccess(nowNanos, isStartWork);
+            return after.count() == 0 ? null : after;
+        });
+        return remaining != null;
+    }
+
+    /** Clears an entity's failures. */
     public void reset(String entityId) {
         streaks.remove(entityId);
         setUnreadReason(entityId, null);

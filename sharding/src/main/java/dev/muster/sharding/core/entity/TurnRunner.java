@@ -200,13 +200,13 @@ final class TurnRunner {
     private void fail(Turn turn, Throwable cause) {
         if (turn.failsInstance()) {
             if (failure != null) { // Only the last failure is logged by the restart.
-                LOG.warn("{} failed", mailbox.label(), failure.getCause());
+                mailbox.logFailure(LOG, "failed", failure.userCause());
             }
             failure = new EntityFailure(mailbox, cause, turn.skipsBackoff(), turn.context());
         } else {
             hasIgnoredFailure = true;
             turn.runInContext(() -> {
-                LOG.warn("A pipe of {} failed, and the entity continues without a restart", mailbox.label(), cause);
+                mailbox.logFailure(LOG, "has a pipe that failed, and continues without a restart", cause);
                 return cause;
             });
         }

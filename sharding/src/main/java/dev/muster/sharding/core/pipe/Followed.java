@@ -85,7 +85,7 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
                 current.cancel();
             }
         } catch (Throwable thrown) {
-            LOG.warn("{} failed to cancel a subscription", instance.mailbox().label(), thrown);
+            instance.mailbox().logFailure(LOG, "failed to cancel a subscription", thrown);
         }
     }
 
@@ -127,6 +127,11 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         if (!isCanceled && !isQueued.getAndSet(true)) {
             instance.mailbox().tell(this);
         }
+    }
+
+    @Override
+    public boolean isStartWork() {
+        return isFirst;
     }
 
     @Override
@@ -233,6 +238,7 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
             @Override
             protected void onFailed(Throwable cause) {
                 backoffs.recordFailure(mailbox);
+                instance.behavior().startWork().setRunning(false); // The subscription has its own backoff.
             }
 
             @Override

@@ -48,7 +48,8 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
             @Nullable Duration resendInterval,
             RequestContext context,
             Cause cause,
-            long site) {}
+            long site,
+            boolean isStartWork) {}
 
     /** What has led to a pipe, which determines whether a later instance starts its work again. */
     enum Cause {

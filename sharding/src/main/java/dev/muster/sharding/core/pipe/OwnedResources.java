@@ -41,8 +41,7 @@ public final class OwnedResources implements EntityFeature {
 
     @Override
     public void onStopping() {
-        closeAll(thrown ->
-                LOG.warn("{} failed to close a resource", instance.mailbox().label(), thrown));
+        closeAll(thrown -> instance.mailbox().logFailure(LOG, "failed to close a resource", thrown));
     }
 
     /** Closes the resources in reverse order. */

@@ -41,6 +41,11 @@ public record Piped(
     }
 
     @Override
+    public boolean isStartWork() {
+        return sink.origin().isStartWork();
+    }
+
+    @Override
     public boolean isObsolete() {
         return sink.isObsolete();
     }

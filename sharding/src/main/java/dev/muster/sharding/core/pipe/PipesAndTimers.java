@@ -101,13 +101,20 @@ public final class PipesAndTimers implements EntityFeature {
         if (output instanceof Pipe pipe) {
             startPipe(pipe, turn);
         } else if (output instanceof Schedule timer) {
-            timers().start(new TimerFired(timer.key(), timer.request(), null, turn.context()), timer.delay());
+            timers().start(
+                            new TimerFired(timer.key(), timer.request(), null, turn.context(), isStartWork(turn)),
+                            timer.delay());
             if (calls != null && calls.isContinuedBy(turn)) {
                 calls.onTimerStarted(timer.key());
             }
         } else if (output instanceof Repeat timer) {
             timers().start(
-                            new TimerFired(timer.key(), timer.request(), timer.period(), RequestContext.empty()),
+                            new TimerFired(
+                                    timer.key(),
+                                    timer.request(),
+                                    timer.period(),
+                                    RequestContext.empty(),
+                                    isStartWork(turn)),
                             timer.period());
         } else if (output instanceof Cancel cancel && timers != null) {
             timers.cancel(cancel.key());
@@ -154,7 +161,14 @@ public final class PipesAndTimers implements EntityFeature {
         Cause cause = isParked ? parkedCauseOf(turn) : followsActivation(turn) ? Cause.ACTIVATION : Cause.OTHER;
         NodePipeSink sink = new NodePipeSink(
                 new NodePipeSink.Origin(
-                        turn.instance(), this, currentInstance, resendInterval, turn.context(), cause, pipe.site()),
+                        turn.instance(),
+                        this,
+                        currentInstance,
+                        resendInterval,
+                        turn.context(),
+                        cause,
+                        pipe.site(),
+                        isStartWork(turn)),
                 pipe.onFailure(),
                 turn.observation().beginPipe());
         if (isParked) {
@@ -197,6 +211,10 @@ public final class PipesAndTimers implements EntityFeature {
     @Override
     public boolean hasRestartedPipes(long site) {
         return firstValidInstanceBySite.getOrDefault(site, -1) == currentInstance;
+    }
+
+    private static boolean isStartWork(Turn turn) {
+        return turn.input() == null || turn.instance().behavior().startWork().isRunning();
     }
 
     private boolean followsActivation(Turn turn) {

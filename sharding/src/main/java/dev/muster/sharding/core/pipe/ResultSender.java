@@ -71,10 +71,7 @@ record ResultSender(NodePipeSink pipe) {
     private void giveUp(Throwable cause) {
         entities().counters().undeliveredRequests.increment();
         entities().detachedPipes().remove(pipe);
-        LOG.warn(
-                "A pipe that {} started before it stopped has produced no request for it",
-                pipe.mailbox().label(),
-                cause);
+        pipe.mailbox().logFailure(LOG, "has stopped, and a pipe that it started has produced no request for it", cause);
     }
 
     private PipeTarget target() {

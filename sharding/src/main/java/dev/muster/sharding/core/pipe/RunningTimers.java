@@ -21,7 +21,8 @@ final class RunningTimers {
      * when its message is handled, so at most one message per timer is queued, however long the entity is busy.
      */
     public record TimerFired(
-            String key, Object request, @Nullable Duration period, RequestContext context) implements FeatureInput {
+            String key, Object request, @Nullable Duration period, RequestContext context, boolean isStartWork)
+            implements FeatureInput {
         @Override
         public void handle(EntityInstance instance) {
             PipesAndTimers feature = instance.mailbox().findFeature(PipesAndTimers.class);

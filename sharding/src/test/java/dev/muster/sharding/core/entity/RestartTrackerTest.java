@@ -16,9 +16,9 @@ class RestartTrackerTest {
     void counts_consecutive_failures_per_entity() {
         assertThat(restartTracker.failureStreak("a")).isEqualTo(FailureStreak.NONE);
 
-        assertThat(restartTracker.recordFailure("a", 0, false)).isEqualTo(new FailureStreak(1, 0));
-        assertThat(restartTracker.recordFailure("a", 5, false)).isEqualTo(new FailureStreak(2, 100_000_005));
-        assertThat(restartTracker.recordFailure("b", 5, false)).isEqualTo(new FailureStreak(1, 5));
+        assertThat(restartTracker.recordFailure("a", 0, false, false)).isEqualTo(new FailureStreak(1, 0));
+        assertThat(restartTracker.recordFailure("a", 5, false, false)).isEqualTo(new FailureStreak(2, 100_000_005));
+        assertThat(restartTracker.recordFailure("b", 5, false, false)).isEqualTo(new FailureStreak(1, 5));
 
         assertThat(restartTracker.failureStreak("a")).isEqualTo(new FailureStreak(2, 100_000_005));
         assertThat(restartTracker.failureStreak("c")).isEqualTo(FailureStreak.NONE);
@@ -27,10 +27,10 @@ class RestartTrackerTest {
     @Test
     void removes_expired_streaks_after_many_failures() {
         for (int i = 0; i < 999; i++) {
-            restartTracker.recordFailure("old " + i, 0, false);
+            restartTracker.recordFailure("old " + i, 0, false, false);
         }
 
-        restartTracker.recordFailure("new", SECOND, false);
+        restartTracker.recordFailure("new", SECOND, false, false);
 
         assertThat(restartTracker.size()).isEqualTo(1);
     }
@@ -38,13 +38,13 @@ class RestartTrackerTest {
     @Test
     void an_entity_beyond_the_tracking_limit_restarts_without_backoff() {
         for (int i = 0; i < RestartTracker.MAX_TRACKED_ENTITIES; i++) {
-            restartTracker.recordFailure("entity " + i, 0, false);
+            restartTracker.recordFailure("entity " + i, 0, false, false);
         }
 
-        restartTracker.recordFailure("one more", 0, false);
+        restartTracker.recordFailure("one more", 0, false, false);
 
-        assertThat(restartTracker.recordFailure("one more", 0, false)).isEqualTo(new FailureStreak(1, 0));
-        assertThat(restartTracker.recordFailure("entity 7", 0, false).count())
+        assertThat(restartTracker.recordFailure("one more", 0, false, false)).isEqualTo(new FailureStreak(1, 0));
+        assertThat(restartTracker.recordFailure("entity 7", 0, false, false).count())
                 .as("known ones go on")
                 .isEqualTo(2);
         assertThat(restartTracker.size()).isEqualTo(RestartTracker.MAX_TRACKED_ENTITIES);
