@@ -128,7 +128,7 @@ final class RecordDeserializer extends JsonDeserializer<Object> implements Resol
             InitialNotes.Note note = in.nextToken() == JsonToken.VALUE_NULL ? InitialNotes.parse(key) : null;
             String name = note == null ? key : note.name();
             if (note != null && name.indexOf(CollectionNotes.SEPARATOR) >= 0 && !indexByName.containsKey(name)) {
-                collectionNote = name;
+                collectionNote = CollectionNotes.join(collectionNote, name);
                 continue;
             } else if (note != null) {
                 initialName = name;

@@ -3,9 +3,6 @@ package dev.muster.sharding.foundation.codec;
 import com.fasterxml.jackson.databind.JavaType;
 import dev.muster.sharding.foundation.codec.ObjectLayout.Kind;
 import dev.muster.sharding.foundation.codec.ObjectLayout.Link;
-import java.io.IOException;
-import java.io.ObjectOutputStream;
-import java.io.OutputStream;
 import java.lang.reflect.Array;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -14,8 +11,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Date;
-import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -49,6 +44,15 @@ public final class StateStructure {
             "has a comparator, which is not stored. Let a constructor or a setter copy the entries into a collection"
                     + " with that comparator, or declare a SortedSet or SortedMap in natural order";
 
+    private static final String UNSTORED_BEHAVIOR =
+            "has a collection that evicts or reorders its entries, or compares them by identity, and would treat them"
+                    + " differently after a restart. Let a constructor or a setter copy the entries into its class";
+
+    private static final String IGNORED_NOTE =
+            "has a collection that sorts or merges its entries, and would treat later ones differently after a restart."
+                    + " Declare it as a SortedSet, a SortedMap or a Set, or let a constructor or a setter copy the entries"
+                    + " into its class";
+
     private static final Place ROOT = new Place(null, false);
 
     /** The mutable objects so far. Null until one has been found. */
@@ -62,6 +66,7 @@ public final class StateStructure {
 
     private final Use use;
     private boolean hasTransients;
+    private @Nullable Unwrapper unwrapper;
 
     public enum Use {
         /** A saved state whose former objects are unchanged. */
@@ -162,7 +167,7 @@ public final class StateStructure {
                 && (use == Use.COPIED_STATE || use == Use.CHANGED_STATE)
                 && !(owner instanceof Record)
                 && visited != null
-                && visited.contains(date)) {
+                && visited.contains(value)) {
             value = date.clone();
             try {
                 link.field().set(owner, value);
@@ -218,28 +223,36 @@ public final class StateStructure {
     }
 
     private void checkCollection(Object value, Kind kind, Place place, boolean isInPlace) {
-        if (value instanceof SortedMap<?, ?> map && !CollectionNotes.isNatural(map.comparator())) {
-            checkComparator(map.comparator(), map.keySet(), place, isInPlace);
-        } else if (value instanceof SortedSet<?> set && !CollectionNotes.isNatural(set.comparator())) {
-            checkComparator(set.comparator(), set, place, isInPlace);
-        } else if (kind == Kind.CONTAINER && use != Use.MESSAGE && hasOwnBehavior(value, place)) {
-            add(
-                    place,
-                    "has a collection that sorts, evicts or merges its entries, and would treat later ones differently"
-                            + " after a restart. Declare it as a SortedSet, a SortedMap or a Set, or let a constructor or a"
-                            + " setter copy the entries into its class",
-                    isInPlace);
+        // A wrapper of a list hides no behavior, and a sorted one shows its comparator.
+        boolean mayHide = use != Use.MESSAGE
+                && Unwrapper.isWrapper(value)
+                && !(value instanceof List<?> || isSorted(value.getClass()));
+        Object inner = mayHide ? unwrapper().unwrap(value) : value;
+        boolean isReadOnly = mayHide && kind != Kind.CONTAINER;
+        boolean isChangeable = kind == Kind.CONTAINER && use != Use.MESSAGE;
+        if (inner instanceof SortedMap<?, ?> map && !CollectionNotes.isNatural(map.comparator())) {
+            checkComparator(map.comparator(), map.keySet(), place, isInPlace, isReadOnly);
+        } else if (inner instanceof SortedSet<?> set && !CollectionNotes.isNatural(set.comparator())) {
+            checkComparator(set.comparator(), set, place, isInPlace, isReadOnly);
+        } else if (isReadOnly ? hasOwnLookups(inner) : isChangeable && hasUnstoredBehavior(inner)) {
+            add(place, UNSTORED_BEHAVIOR, isInPlace);
+        } else if (isChangeable && needsNote(inner, place)) {
+            add(place, IGNORED_NOTE, isInPlace);
         }
-        if (isView(value.getClass())) {
+        if (Unwrapper.isWrapper(value) || isView(value.getClass())) {
             views = views.isEmpty() ? new ArrayList<>() : views;
             views.add(Map.entry(value, place));
         }
     }
 
+    private Unwrapper unwrapper() {
+        unwrapper = unwrapper == null ? Unwrapper.create() : unwrapper;
+        return unwrapper;
+    }
+
     private static boolean isView(Class<?> type) {
         String name = type.getName();
-        return name.startsWith("java.util.")
-                && (name.contains("$Unmodifiable") || name.endsWith("KeySet") || name.endsWith("Values"));
+        return name.startsWith("java.util.") && (name.endsWith("KeySet") || name.endsWith("Values"));
     }
 
     private void checkViews(Set<Object> mutables) {
@@ -255,40 +268,14 @@ public final class StateStructure {
             }
         }
         for (Map.Entry<Object, Place> view : views) {
-            int size = view.getKey() instanceof Map<?, ?> map ? map.size() : ((Collection<?>) view.getKey()).size();
-            Object source = sizes.contains(size) ? Unwrapper.unwrap(view.getKey()) : ROOT;
-            if (sources.contains(source)) {
-                addShared(source, view.getValue(), use == Use.CHANGED_STATE);
+            Object shown = view.getKey();
+            if (sizes.contains(shown instanceof Map<?, ?> map ? map.size() : ((Collection<?>) shown).size())) {
+                List<Object> layers = Unwrapper.isWrapper(shown) ? unwrapper().listInnerLayers(shown) : List.of(shown);
+                layers.stream()
+                        .filter(sources::contains)
+                        .findFirst()
+                        .ifPresent(source -> addShared(source, view.getValue(), use == Use.CHANGED_STATE));
             }
-        }
-    }
-
-    /** The wrappers of the JDK reveal what they wrap only to a serialization stream. Nothing is written or read. */
-    private static final class Unwrapper extends ObjectOutputStream {
-        private Object wrapped;
-
-        private Unwrapper(Object view) throws IOException {
-            super(OutputStream.nullOutputStream());
-            this.wrapped = view;
-            enableReplaceObject(true);
-        }
-
-        static Object unwrap(Object view) {
-            try (Unwrapper stream = new Unwrapper(view)) {
-                stream.writeObject(view);
-                return stream.wrapped;
-            } catch (IOException unknown) {
-                return view;
-            }
-        }
-
-        @Override
-        protected @Nullable Object replaceObject(Object part) {
-            if (part.getClass().getName().startsWith("java.util.Collections$Unmodifiable")) {
-                return part;
-            }
-            wrapped = part;
-            return null;
         }
     }
 
@@ -306,22 +293,28 @@ public final class StateStructure {
                 isReliedOn);
     }
 
-    /** Returns whether a collection may order, evict or merge entries unlike the one that the decoder creates. */
-    private static boolean hasOwnBehavior(Object value, Place place) {
+    /** Returns whether a collection has behavior that no encoding keeps. */
+    private static boolean hasUnstoredBehavior(Object value) {
+        return value instanceof LinkedHashMap<?, ?> map
+                ? overridesEviction(value.getClass()) || isInAccessOrder(map)
+                : value instanceof PriorityQueue<?> || value instanceof IdentityHashMap<?, ?>;
+    }
+
+    /** Returns whether a collection relies on the {@link CollectionNotes}, which a setter may ignore. */
+    private static boolean needsNote(Object value, Place place) {
         Link via = place.link();
-        if (value instanceof LinkedHashMap<?, ?> map) {
-            return overridesEviction(value.getClass()) || isInAccessOrder(map);
-        } else if (value instanceof PriorityQueue<?> || value instanceof IdentityHashMap<?, ?>) {
-            return true;
-        } else if (via != null
-                && !place.isElement()
-                && via.field().getDeclaringClass().isRecord()) {
-            return false; // The CollectionNotes cover the rest, and there is no setter that could ignore them.
+        if (via != null && !place.isElement() && via.field().getDeclaringClass().isRecord()) {
+            return false; // There is no setter.
         }
-        return value instanceof EnumMap<?, ?>
-                || value instanceof EnumSet<?>
+        return Unwrapper.isEnumCollection(value)
                 || isSorted(value.getClass())
                 || (value instanceof Set<?> && via != null && declares(place, type -> type == Collection.class));
+    }
+
+    /** Returns whether a collection differs from the decoded one even for code that only reads it. */
+    private static boolean hasOwnLookups(Object value) {
+        return value instanceof IdentityHashMap<?, ?>
+                || (value instanceof LinkedHashMap<?, ?> map && map.size() > 1 && isInAccessOrder(map));
     }
 
     private static boolean overridesEviction(Class<?> type) {
@@ -332,10 +325,10 @@ public final class StateStructure {
 
     /** Tests whether a lookup moves an entry to the end, because the setting itself cannot be read. */
     @SuppressWarnings({"unchecked", "ReturnValueIgnored"}) // The lookups are made for their effect on the order.
-    private static boolean isInAccessOrder(LinkedHashMap<?, ?> original) {
-        HashMap<?, ?> map = original;
+    private static boolean isInAccessOrder(Map<?, ?> linkedHashMap) {
+        Map<?, ?> map = linkedHashMap;
         if (map.size() < 2) {
-            HashMap<Object, Object> probe = (HashMap<Object, Object>) map.clone();
+            Map<Object, Object> probe = (Map<Object, Object>) ((HashMap<?, ?>) map).clone();
             probe.put(new Object(), ROOT);
             probe.put(new Object(), ROOT);
             map = probe;
@@ -368,12 +361,16 @@ public final class StateStructure {
     }
 
     /** A plain set or map keeps the order, which is enough if it is only read. But a comparator of text affects lookups. */
-    private void checkComparator(Comparator<?> comparator, Set<?> keys, Place place, boolean isInPlace) {
-        boolean losesOrder = place.link() == null || declares(place, StateStructure::isSorted);
-        boolean losesLookups = !comparator.equals(Comparator.reverseOrder())
-                && !keys.isEmpty()
-                && keys.iterator().next() instanceof String;
-        add(place, COMPARATOR, losesOrder || (use != Use.MESSAGE && (isInPlace || losesLookups)));
+    private void checkComparator(
+            Comparator<?> comparator, Set<?> keys, Place place, boolean isInPlace, boolean isReadOnly) {
+        boolean mayAffectLookups = !comparator.equals(Comparator.reverseOrder()) && !keys.isEmpty();
+        boolean losesLookups = mayAffectLookups && keys.iterator().next() instanceof String;
+        if (!isReadOnly) {
+            boolean losesOrder = place.link() == null || declares(place, StateStructure::isSorted);
+            add(place, COMPARATOR, losesOrder || (use != Use.MESSAGE && (isInPlace || losesLookups)));
+        } else if (mayAffectLookups) {
+            add(place, COMPARATOR, losesLookups);
+        }
     }
 
     private void add(Place place, String problem, boolean isReliedOn) {

@@ -13,11 +13,14 @@ import java.time.Year;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -25,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -118,6 +122,128 @@ class CollectionBehaviorTest {
         assertThat(copy.ranks().get("red")).isInstanceOf(TreeSet.class);
     }
 
+    @WireBean
+    public static class Club {
+        public Map<String, Set<String>> teams = new HashMap<>();
+        public Map<String, Map<String, Set<String>>> rooms = new HashMap<>();
+        public Map<String, Set<DayOfWeek>> shifts = new HashMap<>();
+        public Set<Set<DayOfWeek>> patterns = new HashSet<>();
+    }
+
+    @Test
+    void a_sorted_set_keeps_its_kind_beside_one_that_was_stored_without_a_note() {
+        Club club = new Club();
+        club.teams.put("red", new LinkedHashSet<>(List.of("b", "a")));
+        club.teams.put("blue", new TreeSet<>());
+
+        Club copy = copyOf(club);
+
+        assertThat(findLoss(club)).isEmpty();
+        assertThat(copy.teams.get("red")).containsExactly("b", "a");
+        assertThat(copy.teams.get("blue")).isInstanceOf(TreeSet.class);
+    }
+
+    @Test
+    void nested_collections_keep_their_kinds_beside_empty_ones_and_in_a_set() {
+        Club club = new Club();
+        club.rooms.put("1", new HashMap<>(Map.of("mon", new TreeSet<>())));
+        club.rooms.put("2", new HashMap<>());
+        club.shifts.putAll(Map.of("ann", Set.of(), "bob", EnumSet.of(DayOfWeek.MONDAY)));
+        club.patterns.addAll(List.of(EnumSet.of(DayOfWeek.MONDAY), EnumSet.of(DayOfWeek.FRIDAY)));
+
+        Club copy = copyOf(club);
+
+        assertThat(findLoss(club)).isEmpty();
+        assertThat(copy.rooms.get("1").get("mon")).isInstanceOf(TreeSet.class);
+        assertThat(copy.shifts.get("bob")).isInstanceOf(EnumSet.class);
+        assertThat(copy.patterns).hasSize(2).hasOnlyElementsOfType(EnumSet.class);
+    }
+
+    record Rows(List<Set<String>> rows) {}
+
+    @Test
+    void a_note_may_be_longer_than_a_key() {
+        List<Set<String>> rows = new ArrayList<>();
+        for (int index = 0; index < WireCodec.MAX_KEY_CHARS; index++) {
+            rows.add(index % 2 == 0 ? new TreeSet<>() : Set.of());
+        }
+
+        List<Set<String>> copy = copyOf(new Rows(rows)).rows();
+
+        assertThat(copy.stream().map(SortedSet.class::isInstance).toList())
+                .isEqualTo(rows.stream().map(SortedSet.class::isInstance).toList());
+    }
+
+    @Test
+    void a_note_is_short_for_uniform_contents_and_absent_for_ordinary_ones() {
+        assertThat(keysOf(new Rows(Collections.nCopies(99, Set.of())))).containsExactly("rows");
+        assertThat(keysOf(new Rows(Collections.nCopies(99, new TreeSet<>())))).containsExactly("@rows#-s=", "rows");
+        assertThat(keysOf(new Rows(List.of(Set.of(), Set.of(), new TreeSet<>()))))
+                .containsExactly("@rows#-(2,s)=", "rows");
+    }
+
+    private static List<String> keysOf(Rows value) {
+        return WireCodec.readTree(TypeCodec.of(Rows.class).encode(value).bytes()).properties().stream()
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    @Test
+    void a_wrapper_does_not_hide_eviction_or_a_comparator() {
+        Map<String, Long> names = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        names.put("Ann", 1L);
+        Poll poll = new Poll();
+        poll.voters = Collections.newSetFromMap(new LastTwo<>());
+
+        assertThat(findLoss(poll)).isPresent();
+        assertThat(List.<Map<String, Long>>of(
+                        Collections.synchronizedMap(new LastTwo<>()),
+                        Collections.checkedMap(new LastTwo<>(), String.class, Long.class),
+                        Collections.unmodifiableMap(names),
+                        Collections.unmodifiableMap(Collections.synchronizedMap(names))))
+                .allSatisfy(map -> assertThat(findLoss(pollWith(map))).isPresent());
+    }
+
+    @Test
+    void a_wrapper_of_an_ordinary_or_sorted_collection_is_accepted() {
+        Map<String, Long> descending = new TreeMap<>(Comparator.reverseOrder());
+        descending.put("Ann", 1L);
+
+        assertThat(List.<Map<String, Long>>of(
+                        Collections.synchronizedMap(new HashMap<>()),
+                        Collections.synchronizedMap(new TreeMap<>()),
+                        Collections.unmodifiableMap(new HashMap<>()),
+                        Collections.unmodifiableMap(new TreeMap<>()),
+                        Collections.unmodifiableMap(descending)))
+                .allSatisfy(map -> assertThat(findLoss(pollWith(map))).isEmpty());
+    }
+
+    @Test
+    void a_synchronized_collection_keeps_its_order_for_new_entries() {
+        Poll poll = pollWith(Collections.synchronizedMap(new TreeMap<>()));
+        poll.days = Collections.synchronizedSet(EnumSet.of(DayOfWeek.FRIDAY));
+
+        Poll copy = copyOf(poll);
+
+        assertThat(copy.recent).isInstanceOf(TreeMap.class);
+        assertThat(copy.days).isInstanceOf(EnumSet.class);
+    }
+
+    private static Poll pollWith(Map<String, Long> recent) {
+        Poll poll = new Poll();
+        poll.recent = recent;
+        return poll;
+    }
+
+    private static final class LastTwo<V> extends LinkedHashMap<String, V> {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, V> eldest) {
+            return size() > 2;
+        }
+    }
+
     record Unordered(long rank) {}
 
     record Ordered(long rank) implements Comparable<Ordered> {
@@ -147,14 +273,7 @@ class CollectionBehaviorTest {
     @Test
     void an_evicting_map_is_refused() {
         Poll poll = new Poll();
-        poll.recent = new LinkedHashMap<>() {
-            private static final long serialVersionUID = 1L;
-
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
-                return size() > 2;
-            }
-        };
+        poll.recent = new LastTwo<>();
 
         assertThat(findLoss(poll).orElseThrow()).contains("recent");
     }

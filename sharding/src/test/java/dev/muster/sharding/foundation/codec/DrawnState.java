@@ -105,6 +105,7 @@ public record DrawnState(int seed) {
         if (depth < 2) {
             types.addAll(List.of("List<ANY>", "Map<KEY, ANY>", "Optional<ANY>"));
             types.add(pick(List.of("SortedMap<KEY, ANY>", "EnumMap<DayOfWeek, ANY>"), random));
+            types.add(pick(List.of("Map<KEY, Set<KEY>>", "Map<KEY, Map<KEY, Set<KEY>>>", "Set<Set<KEY>>"), random));
         }
         String type = pick(types, random).replace("KEY", pick(KEYS, random));
         String drawn = type.contains("ANY") ? type.replace("ANY", drawType(part, depth + 1, random)) : type;

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -69,11 +70,11 @@ public final class DrawnValues {
         }
     }
 
-    private static final class LatestTwo extends LinkedHashMap<Object, Object> {
+    private static final class LatestTwo<V> extends LinkedHashMap<Object, V> {
         private static final long serialVersionUID = 1L;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<Object, Object> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<Object, V> eldest) {
             return size() > 2;
         }
     }
@@ -108,7 +109,8 @@ public final class DrawnValues {
         if (value instanceof Optional<?> optional) {
             parts.add(describe(optional.orElse(null), slot.content(), found));
         } else if (value instanceof Collection<?> elements) {
-            elements.forEach(element -> parts.add(describe(element, slot.content(), found)));
+            Map<Slot, List<Object>> shareable = slot.type().hasRawClass(Set.class) ? new HashMap<>() : found;
+            elements.forEach(element -> parts.add(describe(element, slot.content(), shareable)));
             if (slot.isHashed() && !slot.type().isTypeOrSubTypeOf(List.class)) {
                 Collections.sort(parts);
             }
@@ -182,7 +184,7 @@ public final class DrawnValues {
             for (int count = random.nextInt(3); count > 0; count--) {
                 add(container, slot);
             }
-            return slot.isFrozen() ? freeze(container, raw) : container;
+            return slot.isFrozen() ? freeze(container, raw) : wrap(container, raw);
         } else if (Component.isRecordLike(raw)) {
             return construct(
                     raw,
@@ -220,14 +222,27 @@ public final class DrawnValues {
             candidates.addAll(List.of(new TreeSet<>(order), new TreeMap<>(order), new PriorityQueue<>()));
             candidates.addAll(List.of(new CopyOnWriteArrayList<>(), new CopyOnWriteArraySet<>()));
             if (!slot.isHashed()) {
-                candidates.addAll(List.of(new LatestTwo(), new LinkedHashMap<>(4, 1, true)));
+                candidates.addAll(List.of(new LatestTwo<>(), new LinkedHashMap<>(4, 1, true)));
+                candidates.add(Collections.newSetFromMap(new LatestTwo<>()));
             }
             if (slot.type().getContentType().hasRawClass(Long.class)) { // It rejects a null value.
                 candidates.add(new ConcurrentSkipListMap<>());
             }
         }
-        candidates.removeIf(candidate -> !slot.type().getRawClass().isInstance(candidate));
+        candidates.removeIf(candidate -> !slot.type().getRawClass().isInstance(candidate)
+                || (candidate instanceof SortedSet<?> && !Comparable.class.isAssignableFrom(key)));
         return pick(candidates, random);
+    }
+
+    private Object wrap(Object container, Class<?> declared) {
+        if (random.nextInt(6) > 0) {
+            return container;
+        } else if (declared == Set.class) {
+            return Collections.synchronizedSet((Set<?>) container);
+        } else if (declared == Collection.class) {
+            return Collections.synchronizedCollection((Collection<?>) container);
+        }
+        return declared == Map.class ? Collections.synchronizedMap((Map<?, ?>) container) : container;
     }
 
     private Object freeze(Object container, Class<?> declared) {
@@ -236,17 +251,24 @@ public final class DrawnValues {
                     ? ((List<?>) container).stream().toList()
                     : Collections.unmodifiableList((List<?>) container);
         } else if (declared == Set.class) {
-            return Collections.unmodifiableSet(new LinkedHashSet<>((Set<?>) container));
+            return Collections.unmodifiableSet((Set<?>) container);
         }
-        return declared == Map.class
-                ? Collections.unmodifiableMap(new LinkedHashMap<>((Map<?, ?>) container))
-                : container;
+        return declared == Map.class ? Collections.unmodifiableMap((Map<?, ?>) container) : container;
+    }
+
+    private Object createElement(Slot slot) {
+        Object element = createEmpty(slot);
+        add(element, slot);
+        return element;
     }
 
     private void add(Object container, Slot slot) {
         JavaType content = slot.type().getContentType();
         boolean isKey = content.isEnumType() || SchemaDescriber.isScalar(content.getRawClass());
-        Object value = isKey ? createKey(content) : createAny(slot.content());
+        // The element of a set must not change, so it is never shared.
+        Object value = isKey
+                ? createKey(content)
+                : container instanceof Set<?> ? createElement(slot.content()) : createAny(slot.content());
         if (container instanceof Map<?, ?> map) {
             ((Map<Object, @Nullable Object>) map).put(createKey(slot.keyType()), value);
         } else {
