@@ -3,11 +3,14 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.sql.Timestamp;
 import java.time.DayOfWeek;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Date;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -129,6 +132,66 @@ class RestartedStateTest {
         assertThat(kit.ask(new Seats.Take("a")).reply()).containsExactly("a", "b");
     }
 
+    static final class Teams extends DurableEntity<Teams, Map<String, Set<String>>> {
+        record Join(String team, String name) implements Request<Teams, List<String>> {}
+
+        Teams() {
+            super(new HashMap<>(Map.of("plain", new LinkedHashSet<>(), "sorted", new TreeSet<>())));
+            on(Join.class, join -> {
+                state().get(join.team()).add(join.name());
+                return save(state()).thenReply(saved -> List.copyOf(saved.get(join.team())));
+            });
+        }
+    }
+
+    @Test
+    void a_state_that_is_a_map_of_different_sets_keeps_each_kind() {
+        EntityKit<Teams> kit = EntityKit.of(Teams::new, "a");
+        kit.ask(new Teams.Join("plain", "b"));
+        kit.ask(new Teams.Join("sorted", "b"));
+
+        kit.restart();
+
+        assertThat(kit.ask(new Teams.Join("plain", "a")).reply()).containsExactly("b", "a");
+        assertThat(kit.ask(new Teams.Join("sorted", "a")).reply()).containsExactly("a", "b");
+    }
+
+    @WireBean
+    public static class Profile {
+        public @Nullable Optional<String> nickname;
+        public Date seen = new Date(0);
+        public transient @Nullable Object cache;
+    }
+
+    static final class User extends DurableEntity<User, Profile> {
+        record Touch() implements Request<User, Void> {}
+
+        User() {
+            super(new Profile());
+            on(Touch.class, touch -> {
+                state().seen = new Timestamp(5000);
+                return save(state()).thenDone();
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            state().cache = "prepared";
+        }
+    }
+
+    @Test
+    void a_bean_keeps_its_transient_fields_while_its_optional_and_its_date_change() {
+        EntityKit<User> kit = EntityKit.of(User::new, "a");
+
+        kit.ask(new User.Touch());
+
+        Profile saved = (Profile) kit.state();
+        assertThat(saved.nickname).isEmpty();
+        assertThat(saved.seen).isExactlyInstanceOf(Date.class).hasTime(5000);
+        assertThat(saved.cache).isEqualTo("prepared");
+    }
+
     @Test
     void a_shared_list_that_is_changed_in_place_is_refused() {
         assertRefused(list -> list);
@@ -137,6 +200,7 @@ class RestartedStateTest {
     @Test
     void a_view_of_a_list_that_is_changed_in_place_is_refused() {
         assertRefused(Collections::unmodifiableList);
+        assertRefused(Collections::synchronizedList);
     }
 
     private static void assertRefused(UnaryOperator<List<String>> share) {

@@ -13,6 +13,7 @@ import dev.muster.sharding.foundation.codec.DeclaredConversions;
 import dev.muster.sharding.foundation.codec.Decoded;
 import dev.muster.sharding.foundation.codec.EarlierForms;
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.codec.FieldNormalizer;
 import dev.muster.sharding.foundation.codec.InitialValues;
 import dev.muster.sharding.foundation.codec.KotlinClass;
 import dev.muster.sharding.foundation.codec.Mappers;
@@ -593,22 +594,33 @@ public final class TypeProtocol {
             return state;
         }
         Object copy = decodeState(encodeState(state)).valueEvenIfPartial();
-        Optional<String> difference = nullOptional != null && findNullOptional(copy) == null
-                ? Optional.of(
-                        nullOptional + " has null for an Optional, which would become empty. Use Optional.empty()")
-                : Optional.ofNullable(structure).flatMap(found -> found.findAnyLoss(copy));
-        if (difference.isEmpty()) {
+        Optional<String> loss = findDifference(nullOptional, structure, copy);
+        if (loss.isEmpty()) {
             return state;
         }
-        // A copy would lack what onActivate has put into transient fields.
-        boolean isCopyUsable =
-                use != Use.SNAPSHOT && !(structure != null && structure.hasTransients() && hasOnActivate());
-        Optional<String> loss =
-                isCopyUsable ? Optional.ofNullable(structure).flatMap(found -> found.findLoss(() -> copy)) : difference;
+        Object next = copy;
+        if (use != Use.SNAPSHOT) {
+            if (structure != null && structure.hasTransients() && hasOnActivate()) {
+                // A copy would lack what onActivate has put into transient fields.
+                FieldNormalizer.normalize(state, copy);
+                next = state;
+                loss = findDifference(findNullOptional(state), new StateStructure(state, use), copy);
+            } else {
+                loss = Optional.ofNullable(structure).flatMap(found -> found.findLoss(() -> copy));
+            }
+        }
         if (loss.isPresent()) {
             throw new UnserializableMessage("the state of " + name + " would not be read back whole: " + loss.get());
         }
-        return copy;
+        return next;
+    }
+
+    private Optional<String> findDifference(
+            @Nullable String nullOptional, @Nullable StateStructure structure, Object copy) {
+        return nullOptional != null && findNullOptional(copy) == null
+                ? Optional.of(
+                        nullOptional + " has null for an Optional, which would become empty. Use Optional.empty()")
+                : Optional.ofNullable(structure).flatMap(found -> found.findAnyLoss(copy));
     }
 
     private boolean hasOnActivate() {
