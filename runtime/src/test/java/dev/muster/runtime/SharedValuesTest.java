@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Int64Value;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -20,12 +22,15 @@ import dev.muster.sharding.WireBean;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Supplier;
@@ -137,6 +142,52 @@ class SharedValuesTest {
             assertThat(next.get()).contains(value);
             assertThat(node.cells().get("edited", Dropping.class).get()).contains(new Dropping(5));
         }
+    }
+
+    @Wire("Config")
+    record Listing(int limit, List<String> countries) {}
+
+    @Wire("Config")
+    @WireBean
+    public static final class ListingBean {
+        public final int limit;
+        public final List<String> countries;
+
+        @JsonCreator
+        public ListingBean(@JsonProperty("limit") int limit, @JsonProperty("countries") List<String> countries) {
+            this.limit = limit;
+            this.countries = countries;
+        }
+    }
+
+    @Test
+    void an_empty_list_in_a_cell_or_a_register_is_a_value() {
+        node.cells().get("list", Listing.class).set(new Listing(5, List.of()));
+        node.cells().get("bean", ListingBean.class).set(new ListingBean(5, List.of()));
+        node.registers().get("list", Element.of(Listing.class)).set(new Listing(5, List.of()));
+
+        assertThatThrownBy(node.cells().get("list", Old.class)::get).isInstanceOf(NotOwner.class);
+        assertThatThrownBy(node.cells().get("bean", Old.class)::get).isInstanceOf(NotOwner.class);
+        assertThatThrownBy(node.registers().get("list", Element.of(Old.class))::value)
+                .isInstanceOf(NotCaughtUp.class);
+    }
+
+    @WireBean
+    public static final class Limits {
+        public Map<String, Long> byPlan = new TreeMap<>(Map.of("free", 5L));
+    }
+
+    @Test
+    void a_cell_matches_a_value_whose_collection_has_another_class() {
+        Cell<Limits> cell = node.cells().get("limits", Limits.class);
+        Limits plain = new Limits();
+        plain.byPlan = new LinkedHashMap<>(plain.byPlan);
+        Limits other = new Limits();
+        other.byPlan.put("free", 6L);
+        cell.set(plain);
+
+        assertThat(cell.replace(other, other)).isFalse();
+        assertThat(cell.replace(new Limits(), other)).isTrue();
     }
 
     @Test

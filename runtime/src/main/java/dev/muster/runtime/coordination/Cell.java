@@ -10,7 +10,6 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
 import dev.muster.sharding.bridge.ValueCodec;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -107,7 +106,7 @@ public final class Cell<T> {
      * sets may be encoded in different orders.
      */
     private boolean areEqual(T left, T right) {
-        return left.equals(right) || Arrays.equals(codec.encode(left), codec.encode(right));
+        return left.equals(right) || codec.haveSameEncoding(left, right);
     }
 
     private boolean writeIf(Predicate<CellState.Content> condition, T newValue) {

@@ -75,6 +75,11 @@ public final class ValueCodec<T> {
         return codec.encodeShared(value).bytes();
     }
 
+    /** See {@link TypeCodec#haveSameEncoding}. */
+    public boolean haveSameEncoding(T first, T second) {
+        return codec.haveSameEncoding(first, second);
+    }
+
     /** See {@link TypeCodec#hasOwnEquality}. */
     public boolean hasOwnEquality() {
         return codec.hasOwnEquality();

@@ -52,8 +52,11 @@ public final class PresenceMarks extends BeanSerializerModifier {
         return Mappers.of(type).withModule(MARKING).writerFor(GenericRoot.declaredType(type));
     }
 
-    /** Returns a writer that also gives each expendable component the note that lets a reader ignore it. */
-    static ObjectWriter notingExpendable(ObjectWriter marking) {
+    /**
+     * Returns a writer for values other than requests. It marks every empty collection, and gives each expendable
+     * component the note that lets a reader ignore it.
+     */
+    static ObjectWriter forSharedValues(ObjectWriter marking) {
         return marking.withAttribute(PresenceMarks.class, true);
     }
 
@@ -108,7 +111,7 @@ public final class PresenceMarks extends BeanSerializerModifier {
             int defaultIndex = !owner.isRecord() && RecordLikeClass.of(owner).hasDefault(index) ? index : -1;
             boolean isMarked = defaultIndex >= 0 || isAbsenceNull(components.get(index));
             boolean isExpendable = WireNames.expendableComponentsOf(owner).contains(name);
-            if (isMarked || isExpendable) {
+            if (isMarked || isExpendable || !components.get(index).type().isPrimitive()) {
                 properties.replaceAll(plain -> plain.getName().equals(name)
                         ? new Marker(plain, defaultIndex, false, isMarked, isExpendable)
                         : plain);
@@ -117,7 +120,7 @@ public final class PresenceMarks extends BeanSerializerModifier {
         return properties;
     }
 
-    /** An empty collection is the usual way to pass nothing, unless the component is declared as nullable. */
+    /** In a request, an empty collection is the usual way to pass nothing, unless the component is declared as nullable. */
     private static boolean isAbsenceNull(Component component) {
         Class<?> type = component.type();
         Method accessor = component.accessor();
@@ -184,14 +187,15 @@ public final class PresenceMarks extends BeanSerializerModifier {
 
         @Override
         public void serializeAsField(Object owner, JsonGenerator out, SerializerProvider provider) throws Exception {
-            if (isExpendable && provider.getAttribute(PresenceMarks.class) != null) {
+            boolean isShared = provider.getAttribute(PresenceMarks.class) != null;
+            if (isExpendable && isShared) {
                 out.writeNullField(ReadabilityChecker.initialNoteOf(getName()));
                 super.serializeAsField(owner, out, provider);
                 return;
             } else if (defaultIndex >= 0 && InitialNotes.write(this, defaultIndex, owner, out, provider)) {
                 return;
             }
-            if (isMarked && out instanceof CBORGenerator cbor && needsMark(owner)) {
+            if ((isMarked || isShared) && out instanceof CBORGenerator cbor && needsMark(owner)) {
                 out.writeFieldName(getName());
                 cbor.writeTag(TAG);
                 serializeAsElement(owner, out, provider);

@@ -120,7 +120,7 @@ public final class TypeCodec {
 
     /** Encodes the value of a cell, a register or a topic for {@link #decodeWhole}. No contract has its schema. */
     public Cbor encodeShared(Object value) {
-        return withHeader(true, encodeChecked(PresenceMarks.notingExpendable(markingWriter()), value));
+        return withHeader(true, encodeChecked(PresenceMarks.forSharedValues(markingWriter()), value));
     }
 
     /** Encodes the element of a replicated set for {@link #decodeWhole}, with the {@link CanonicalEncoding}. */
@@ -291,7 +291,11 @@ public final class TypeCodec {
         WriterHeader header = WriterHeader.of(encoded);
         // The canonical encoding omits the empty components.
         boolean isCanonical = origin == Origin.SET || (origin == Origin.REGISTER && !header.isMarked());
-        Optional<String> loss = decoded.findIgnored(ignored -> (isCanonical || ignored.hasValue())
+        Optional<String> loss = decoded.findIgnored(ignored -> (isCanonical
+                                || ignored.hasValue()
+                                // A record has no defaults, so this needs no mark, which 439c92586 did not write.
+                                || (ignored.isEmptyCollection()
+                                        && ignored.owner().isRecord()))
                         && !WireNames.droppedComponentsOf(ignored.owner())
                                 .contains(ignored.component().name()))
                 .or(() -> header.isMarked() || origin == Origin.SET
@@ -411,6 +415,12 @@ public final class TypeCodec {
     /** Is like {@link #decode} for what was sent to an outside caller, which the setters of a bean must not change. */
     public @Nullable Object decodeOutput(Cbor encoded) {
         return decode(hasBeans() ? reader().withAttribute(Mode.class, Mode.OUTPUT) : reader(), encoded);
+    }
+
+    /** Returns whether two values are encoded alike, whatever the classes of their collections. */
+    public boolean haveSameEncoding(Object first, Object second) {
+        ObjectWriter plain = CollectionNotes.omitting(writer());
+        return encode(plain, first, Integer.MAX_VALUE).equals(encode(plain, second, Integer.MAX_VALUE));
     }
 
     /** Returns whether a value equals the one that the bytes encode, whatever the order of its sets and maps. */
