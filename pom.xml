@@ -532,6 +532,7 @@
               dev.muster.runtime.startup,
               dev.muster.runtime.store,
               dev.muster.runtime.tls,
+              dev.muster.runtime.usage,
               dev.muster.runtime.view,
               dev.muster.sharding.bridge,
               dev.muster.sharding.bridge.startup,

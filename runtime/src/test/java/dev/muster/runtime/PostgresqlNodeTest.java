@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.copy.CopyCommand;
-import dev.muster.persistence.sqlite.SqliteFile;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.settings.NodeSettings;
 import java.io.ByteArrayOutputStream;
@@ -89,16 +88,13 @@ class PostgresqlNodeTest {
             add(node, 5);
         }
         Node.Builder withUrl = shop().data(data).settings(Map.of("muster.persistence.postgresql.url", url));
-        try (Node node = withUrl.start()) {
-            assertThat(node.settings().storage().store()).isEqualTo(NodeSettings.Storage.Store.SQLITE);
-            assertThat(add(node, 1)).isEqualTo(6);
-        }
+        assertThat(failureOf(withUrl, server.password())).contains("journal.db", "ctl copy");
 
         CopyCommand.run(List.of("--data", data.toString(), "--to", url), Map.of());
 
         try (Node node = withUrl.start()) {
             assertThat(node.settings().storage().store()).isEqualTo(NodeSettings.Storage.Store.POSTGRESQL);
-            assertThat(add(node, 1)).isEqualTo(7);
+            assertThat(add(node, 1)).isEqualTo(6);
         }
     }
 
@@ -107,11 +103,9 @@ class PostgresqlNodeTest {
     void a_node_that_keeps_its_sqlite_store_cannot_join_nodes_that_follow_the_url(
             @TempDir Path empty, @TempDir Path used) {
         Map<String, Object> url = Map.of("muster.persistence.postgresql.url", server.createDatabase());
-        SqliteFile.check(used.resolve("journal.db"));
 
         try (Node seed = shop().data(empty).settings(url).start()) {
-            Node.Builder other =
-                    shop().data(used).settings(url).seeds(seed.self().node().address());
+            Node.Builder other = shop().data(used).seeds(seed.self().node().address());
 
             assertThat(failureOf(other, server.password())).contains(used.toString(), "PostgreSQL at");
         }

@@ -49,8 +49,7 @@ public record EntitySettings(
     }
 
     /**
-     * Returns the default settings: a 5 s ask timeout, passivation after 2 minutes, up to 100,000 entities in memory on
-     * each node, and a snapshot every 100 events.
+     * Returns the default settings: a 5 s ask timeout, passivation after 2 minutes, and a snapshot every 100 events.
      */
     public static EntitySettings defaults() {
         return new EntitySettings(
@@ -81,11 +80,12 @@ public record EntitySettings(
     }
 
     /**
-     * Returns a copy that limits how many entities of the type each node keeps in memory. Beyond the limit, entities
-     * are evicted before they are idle, which cancels their timers. An entity that is being watched or followed is not
+     * Returns a copy that limits how many entities of the type each node keeps in memory. A node bounds their
+     * size in any case, so this is rarely needed. Beyond the limit, entities are evicted before they are idle, even those
+     * that store nothing. An entity that is being watched or followed is not
      * evicted, so such entities can exceed the limit.
      *
-     * @param maxEntities from 1 to 10,000,000; the default is 100,000
+     * @param maxEntities from 1 to 10,000,000, which is the default
      */
     public EntitySettings withCapacity(int maxEntities) {
         return withPassivation(new PassivationSettings(passivation.after(), maxEntities, passivation.order()));

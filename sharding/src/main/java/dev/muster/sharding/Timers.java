@@ -10,9 +10,9 @@ import java.time.Duration;
  * timers().after("expiry", Duration.ofMinutes(10), new Expire());
  * }</pre>
  *
- * <p>Timers are not stored. They are lost when the entity moves, restarts after a failure, or is evicted because the
- * node exceeds its {@linkplain PassivationSettings#capacity() capacity}. Restart them in {@link Entity#onActivate}, or
- * use a {@linkplain Persisted#remind reminder}. An entity with a running timer is never idle, so cancel a repeating
+ * <p>Timers are not stored. They are lost when the entity moves or restarts after a failure. Restart them in
+ * {@link Entity#onActivate}, or use a {@linkplain Persisted#remind reminder}. If a persistent entity is evicted, they go
+ * on and activate it again. An entity with a running timer is never idle, so cancel a repeating
  * timer when you no longer need it.
  *
  * <p>Call these methods only from the entity's own handlers and {@code onActivate}. If the handler throws, its calls

@@ -135,6 +135,7 @@ final class ReleaseHost<E extends Entity<E>> {
                 typeContext,
                 EntityThreads.of(kit.system()),
                 MemoryBudget.of(kit.system()),
+                null,
                 NodeLease.of(kit.system())::isValid,
                 "here",
                 Set.of());

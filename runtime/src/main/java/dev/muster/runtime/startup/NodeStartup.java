@@ -58,6 +58,7 @@ import dev.muster.runtime.store.CommitNoticeActor;
 import dev.muster.runtime.store.ErasureJobs;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.runtime.store.StoreReaders;
+import dev.muster.runtime.usage.UsageFeature;
 import dev.muster.runtime.view.ViewFeature;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
@@ -146,6 +147,7 @@ public final class NodeStartup {
                     List.of(
                             new Consumers(declarations.consumers()),
                             new CoordinationFeature(declarations.hasCoordination()),
+                            new UsageFeature(),
                             new ViewFeature(declarations.views()),
                             new ScheduleFeature(declarations.schedules()),
                             new ApiFeature(declarations.apis(), () -> Objects.requireNonNull(node.get()))),

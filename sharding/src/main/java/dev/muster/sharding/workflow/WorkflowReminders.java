@@ -3,7 +3,6 @@ package dev.muster.sharding.workflow;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.core.delivery.DeliveryState;
 import dev.muster.sharding.workflow.StepAction.AwaitSignal;
 import dev.muster.sharding.workflow.StepAction.Call;
 import dev.muster.sharding.workflow.StepAction.Pause;
@@ -51,7 +50,7 @@ public final class WorkflowReminders<P> {
 
     private static final String WAKEUP_REMINDER = WorkflowType.REMINDER_PREFIX + "next";
     public static final String DEADLINE_REMINDER = WorkflowType.REMINDER_PREFIX + "deadline";
-    static final String ERASURE_REMINDER = DeliveryState.PROCESS_END_REMINDER;
+    static final String ERASURE_REMINDER = WorkflowType.REMINDER_PREFIX + "end";
 
     private final Transition<P> transition;
     private final WorkflowContext<P> context;

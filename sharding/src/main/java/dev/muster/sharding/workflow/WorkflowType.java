@@ -88,6 +88,11 @@ public final class WorkflowType implements ProcessType {
     }
 
     @Override
+    public boolean isExpiry(String reminderName) {
+        return reminderName.equals(WorkflowReminders.ERASURE_REMINDER);
+    }
+
+    @Override
     public boolean isQuery(String requestName) {
         return switch (requestName) {
             case "Workflow.GetStatus",

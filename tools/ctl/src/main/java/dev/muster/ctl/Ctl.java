@@ -38,6 +38,8 @@ import picocli.CommandLine.ScopeType;
             ClusterCommands.DecisionsCommand.class,
             EntityCommands.WhereCommand.class,
             EntityCommands.HotEntitiesCommand.class,
+            UsageCommands.MemoryCommand.class,
+            UsageCommands.SlowCommand.class,
             EntityCommands.InspectEntityCommand.class,
             AskCommand.class,
             IdsCommand.class,
@@ -268,14 +270,16 @@ public final class Ctl {
 
     /** Prints a response that consists of rows as a table, or prints {@code emptyMessage} if it has no rows. */
     CtlExitCode printResult(JsonNode response, String emptyMessage, Column... columns) {
-        return printResult(response, () -> {
-            if (response.path("rows").isEmpty()) {
-                terminal.printLine(emptyMessage
-                        + (response.path("missing").isEmpty() ? "" : ", according to the members that responded"));
-            } else {
-                terminal.printTable(response.path("rows"), List.of(columns));
-            }
-        });
+        return printResult(response, () -> printRows(response, emptyMessage, List.of(columns)));
+    }
+
+    void printRows(JsonNode response, String emptyMessage, List<Column> columns) {
+        if (response.path("rows").isEmpty()) {
+            terminal.printLine(emptyMessage
+                    + (response.path("missing").isEmpty() ? "" : ", according to the members that responded"));
+        } else {
+            terminal.printTable(response.path("rows"), columns);
+        }
     }
 
     /**

@@ -80,7 +80,7 @@ final class OverloadTable {
     }
 
     /** Leaves out the space before the unit, so that scripts can split a row at its spaces. */
-    private static String formatBytes(long bytes) {
+    static String formatBytes(long bytes) {
         if (bytes < 1024) {
             return bytes + "B";
         }

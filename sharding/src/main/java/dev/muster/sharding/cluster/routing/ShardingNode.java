@@ -23,6 +23,7 @@ import dev.muster.sharding.cluster.transport.TransportHandler;
 import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
+import dev.muster.sharding.foundation.memory.EntityMemory;
 import dev.muster.sharding.foundation.observation.Observers;
 import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.sharding.foundation.request.Admission;
@@ -549,6 +550,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     void tick(long nowNanos) {
         regions.values().forEach(region -> region.tick(nowNanos));
         observers.tick(nowNanos);
+        EntityMemory.of(system()).tick(nowNanos);
     }
 
     /**

@@ -54,7 +54,7 @@ final class PauseTracker {
         boolean isNew = switch (admission) {
             case ENTITY_FULL -> fullEntities.put(EntityKey.of(tell), sampleOf(tell)) == null;
             case QUEUES_FULL -> fullUses.put(MemoryUse.QUEUED, sampleOf(tell)) == null;
-            case ACTIVATIONS_FULL -> fullUses.put(MemoryUse.ACTIVATIONS, sampleOf(tell)) == null;
+            case ACTIVATIONS_FULL, MEMORY_FULL -> fullUses.put(MemoryUse.ACTIVATIONS, sampleOf(tell)) == null;
             case ENTITY_STALLED, TYPE_STALLED -> onStalled(tell, admission);
             case ACCEPTED, TOO_LATE -> false;
         };
@@ -95,7 +95,9 @@ final class PauseTracker {
 
     private boolean nodeAdmits(RequestDelivery sample) {
         Admission admission = admit.apply(sample);
-        return admission != Admission.QUEUES_FULL && admission != Admission.ACTIVATIONS_FULL;
+        return admission != Admission.QUEUES_FULL
+                && admission != Admission.ACTIVATIONS_FULL
+                && admission != Admission.MEMORY_FULL;
     }
 
     /** Drops the payload, which would stay in memory and might be too large to ever fit. */

@@ -44,6 +44,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     /** Creates the runtime of an entity whose constructor is still running. */
     public BehaviorRuntime(Entity<E> entity, Runnable onActivate, Runnable onPassivate) {
         behavior = new EntityBehavior(entity.getClass().getSimpleName(), onActivate, onPassivate);
+        behavior.setEntity(entity);
         if (entity instanceof Drainable drainable) {
             behavior.setDrainable(drainable);
         }

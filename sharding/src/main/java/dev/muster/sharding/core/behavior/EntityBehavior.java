@@ -63,6 +63,7 @@ public final class EntityBehavior {
 
     private @Nullable BiFunction<Object, Object, Object> applyEvent;
     private @Nullable Object state;
+    private @Nullable Object entity;
     private @Nullable String id;
     private @Nullable EntityEnvironment environment;
     private @Nullable PendingWrite pendingWrite;
@@ -276,6 +277,19 @@ public final class EntityBehavior {
                     handlers.typeName() + " has no state because it is not a persistent entity");
         }
         return state;
+    }
+
+    public @Nullable Object stateIfPresent() {
+        return state;
+    }
+
+    /** Returns the application's object, if the behavior belongs to one. */
+    public @Nullable Object entity() {
+        return entity;
+    }
+
+    void setEntity(Object owner) {
+        entity = owner;
     }
 
     public void setStateGuard(StateGuard guard) {

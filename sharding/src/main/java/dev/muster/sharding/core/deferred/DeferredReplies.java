@@ -129,7 +129,7 @@ public final class DeferredReplies implements EntityFeature {
     @Override
     public boolean needs(Need need) {
         return switch (need) {
-            case RECENT_USE, EVICTION, SAME_INSTANCE -> false;
+            case RECENT_USE, SUBSCRIPTION, EVICTION, SAME_INSTANCE -> false;
             case REPLY -> asks.hasPending() || parked.isAwaited();
             case RESIDENCE -> parked.isAwaited();
             case HAND_OFF_DELAY -> parked.shouldAwaitPipe();

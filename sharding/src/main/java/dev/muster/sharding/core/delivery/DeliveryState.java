@@ -37,9 +37,6 @@ public final class DeliveryState {
      */
     public static final String TOMBSTONE_REMINDER = "muster: process tombstone";
 
-    /** Names the reminder that erases a process when its retention has passed. */
-    public static final String PROCESS_END_REMINDER = "workflow: end";
-
     /** An epoch is random, because a count would start over after an erasure. It is stored with at most 18 digits. */
     private static final long PIPE_EPOCH_BOUND = 1L << 56;
 
@@ -78,11 +75,6 @@ public final class DeliveryState {
         this.retention = retention;
         this.seed = seed;
         this.maxSenders = maxSenders;
-    }
-
-    /** Returns whether Muster has set a reminder in order to delete data. */
-    public static boolean isExpiry(Reminder reminder) {
-        return reminder.name().equals(PROCESS_END_REMINDER) || reminder.name().equals(TOMBSTONE_REMINDER);
     }
 
     /** Returns whether the entries set the {@link #TOMBSTONE_REMINDER}. */

@@ -24,7 +24,9 @@ import dev.muster.sharding.core.lifecycle.StoreResult;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.EntityStorage.Report;
 import dev.muster.sharding.core.storage.UnreadableData;
+import dev.muster.sharding.foundation.memory.EntityMemory;
 import dev.muster.sharding.foundation.observation.TraceContext;
+import dev.muster.sharding.foundation.request.Admission;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -66,6 +68,10 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     private final Host host;
     private final Conditions conditions = new ActivationConditions(this);
+
+    /** Null in a simulation. */
+    private final @Nullable Footprint footprint;
+
     private @Nullable EntityInstance instance;
     private EntityStorage storage = EntityStorage.NONE;
     private boolean isCountedAsActive;
@@ -78,6 +84,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     /** Whether the rejection that is being handled comes from the wake-up schedule, and not from the data. */
     private boolean isScheduleFailure;
+
+    /** Whether the passivation in progress is an eviction, which the entity has not asked for. */
+    private boolean isBeingEvicted;
 
     private volatile @Nullable EntityName awaited;
     private volatile boolean isPassivationRequested;
@@ -95,6 +104,8 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     public Activation(Host host, String id) {
         super(host.shard(), id);
         this.host = host;
+        EntityMemory.Account memory = entities().memory();
+        this.footprint = memory == null ? null : new Footprint(memory);
     }
 
     /** Exceptions from user code do not reach this method, because the behavior catches them. */
@@ -127,12 +138,31 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         if (awaited != null) {
             awaited = null;
         }
+        updateFootprint(input);
         if (!lifecycle().isWaitingForStore()) {
             onInputEnded();
             releaseActivationCharge();
             releaseReservedTells();
         }
         updateCharge();
+    }
+
+    /** Other threads change an instance during its recovery and its erasure. */
+    private void updateFootprint(EntityInput input) {
+        if (footprint == null
+                || instance == null
+                || !(lifecycle().canUnstash() || lifecycle().phase() == Phase.WRITING)) {
+            return;
+        }
+        if (input.message() == Footprint.Command.MEASURE) {
+            footprint.measure(instance);
+            return;
+        }
+        boolean wasStale = footprint.isStale();
+        footprint.afterMessage(instance, input.estimatedBytes() + writeBytes());
+        if (!wasStale && footprint.isStale()) {
+            entities().onFootprintStale();
+        }
     }
 
     private void releaseReservedTells() {
@@ -193,15 +223,52 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             if (wait.instance() == instance) {
                 continueWithLease(wait);
             }
+        } else if (message instanceof Footprint.Room room) {
+            if (footprint != null && room.waiter() == footprint.waiter()) {
+                continueStart();
+            }
+        } else if (message instanceof Footprint.NoRoom noRoom) {
+            if (footprint != null && noRoom.waiter() == footprint.waiter()) {
+                refuseForMemory(noRoom.waiter());
+            }
         } else if (message instanceof NoLease refused) {
             if (refused.instance() == instance) {
                 getOrCreateQueue().removeIf(this::tryHoldForLease); // The lease may be back already.
                 failStart(new NotOwner("its node has no lease"), RequestObstacle.NO_LEASE);
             }
         } else {
-            return false;
+            return message == Footprint.Command.MEASURE;
         }
         return true;
+    }
+
+    /** Continues a start that has waited for memory, if there is one. */
+    private void continueStart() {
+        Footprint.Waiter waiter = footprint == null ? null : footprint.waiter();
+        if (footprint != null && waiter != null) {
+            footprint.endWait(waiter);
+            createInstance(waiter.trigger());
+        }
+    }
+
+    /** Refuses the asks that wait for a start, and gives the start up if nothing else needs it. */
+    private void refuseForMemory(Footprint.Waiter waiter) {
+        InputQueue queue = getOrCreateQueue();
+        queue.stash().removeIf(delivery -> {
+            boolean isRefused = !delivery.replyTo().isOneWay() && !isHandledAsk(delivery);
+            if (isRefused) {
+                Objects.requireNonNull(entities().memory()).recordRefusal();
+                entities().rejector().refuse(delivery, Admission.MEMORY_FULL, 0);
+            }
+            return isRefused;
+        });
+        if (queue.isEmpty()
+                && waiter.trigger() instanceof EntityInput first
+                && first.kind() instanceof Input.Request
+                && !shard().isRemembered()
+                && timerBytes() == 0) {
+            perform(lifecycle().abort());
+        }
     }
 
     private void continueWithLease(TurnRunner.LeaseWait wait) {
@@ -356,9 +423,17 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
             case OCCUPY_CAPACITY -> occupyCapacity();
             case ADD_TO_REMEMBERED -> shard().tellOwner(new RememberedEntitiesActor.Add(this));
-            case CREATE_INSTANCE -> createInstance(subject);
+            case CREATE_INSTANCE -> {
+                if (footprint == null
+                        || entities().isBuiltIn()
+                        || shard().isStopping()
+                        || footprint.tryStart(this, subject)) {
+                    createInstance(subject);
+                }
+            }
             case RECOVER -> recover(subject);
             case FINISH_RECOVERY -> {
+                onLoaded();
                 entities().restartTracker().setUnreadReason(entityId(), null);
                 resolveFailedWrite(storage.fencedVersion());
                 perform(lifecycle().onRecovered(requireInstance().finishRecovery(), storage.isErased(), conditions));
@@ -444,6 +519,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case ABORT_LONG_RECOVERY -> abortLongRecovery();
             case CONFIRM_EVICTION -> {
                 if (confirmEviction()) {
+                    isBeingEvicted = !needs(Need.EVICTION) && isActive();
                     perform(lifecycle().onEvictionConfirmed(conditions));
                 }
             }
@@ -458,7 +534,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 requireInstance().storeDeliveryProgress();
                 perform(lifecycle().onProgressChecked());
             }
-            case RUN_ON_PASSIVATE -> requireInstance().runOnPassivate();
+            case RUN_ON_PASSIVATE -> runOnPassivate();
             case CHECK_PASSIVATION -> perform(lifecycle().finishPassivation(conditions));
             case REMOVE_FROM_REMEMBERED -> shard().tellOwner(new RememberedEntitiesActor.Remove(entityId()));
             case CLOSE_INSTANCE -> closeInstance();
@@ -618,6 +694,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             failStart(thrown);
             return;
         }
+        if (storage == EntityStorage.NONE) {
+            onLoaded();
+        }
         perform(lifecycle().onInstanceCreated(storage != EntityStorage.NONE, conditions), trigger);
     }
 
@@ -661,6 +740,20 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             failStart(failure);
         } else {
             unblockQueue();
+        }
+    }
+
+    private void runOnPassivate() {
+        boolean keepsTimers = isBeingEvicted && entities().isRestorable() && !shard().isStopping() && timerBytes() > 0;
+        requireInstance().runOnPassivate();
+        if (keepsTimers) {
+            forEachFeature(EntityFeature::keepTimers);
+        }
+    }
+
+    private void onLoaded() {
+        if (footprint != null) {
+            footprint.onLoaded();
         }
     }
 
@@ -713,6 +806,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     /** Queued requests would fail with the recovery, so it continues until they can be handed back. */
     private void abortLongRecovery() {
+        continueStart();
         InputQueue queue = queueIfPresent();
         boolean isHandedBack =
                 handBackQueued() != null && (queue == null || !queue.anyMatch(EntityInput::isFromSibling));
@@ -774,7 +868,11 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         }
         releaseReservedTells();
         instance = null;
+        isBeingEvicted = false;
         closeStorage();
+        if (footprint != null) {
+            footprint.onInstanceClosed(timerBytes());
+        }
     }
 
     private void closeStorage() {
@@ -848,6 +946,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             left.stash().forEach(Activation::discardIfPipeResult);
         }
         forEachFeature(EntityFeature::onMailboxClosed);
+        if (footprint != null) {
+            footprint.onInstanceClosed(0);
+        }
         updateCharge();
         host.onClosed().accept(this);
     }
@@ -874,10 +975,29 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                         || current.behavior().hasPendingPipes());
     }
 
+    /** Returns whether the entity's code is running. Thread safe; the result may be stale. */
+    public boolean isRunningCode() {
+        EntityInstance current = instance;
+        return !isIdle() && current != null && current.behavior().sideEffects().isUserCodeRunning();
+    }
+
+    /** Returns whether the entity is reading or writing its data. Thread safe; the result may be stale. */
+    public boolean isWaitingForStore() {
+        return lifecycle().isWaitingForStore() && (footprint == null || footprint.waiter() == null);
+    }
+
+    /** Like {@link #waitingRequests}, but without the request for which the entity is reading its data. */
+    public int queuedRequests() {
+        return Math.max(0, waitingRequests() - (isWaitingForStore() && !isWriting() ? 1 : 0));
+    }
+
     /** Describes what the entity is doing, for the message of an ask timeout. Thread safe; the result may be stale. */
     public String describeProgress() {
         return switch (lifecycle().phase()) {
-            case INACTIVE, REGISTERING, RECOVERING -> "the entity is being activated";
+            case INACTIVE, REGISTERING, RECOVERING ->
+                footprint != null && footprint.waiter() != null
+                        ? "the entity is waiting for memory in which to start"
+                        : "the entity is being activated";
             case ACTIVE, DORMANT -> "the entity is handling earlier requests, or its handler is blocked";
             case WRITING -> "the entity is waiting for a write to commit";
             case MARKING, ERASING, UNREGISTERING -> "the entity is being erased";
@@ -886,9 +1006,43 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         };
     }
 
+    /** A timer that survives an eviction only keeps its entity from becoming idle, so that busy entities are evicted last. */
     @Override
     public long lastUsedNanos() {
-        return needs(Need.RECENT_USE) ? entities().coarseNanos() : super.lastUsedNanos();
+        if (!needs(Need.RECENT_USE)) {
+            return super.lastUsedNanos();
+        }
+        long idleNanos =
+                entities().typeContext().settings().passivation().after().toNanos();
+        if (footprint == null || !isRestorable()) {
+            return entities().coarseNanos();
+        }
+        if (entities().coarseNanos() - super.lastUsedNanos() >= idleNanos) {
+            markUsed();
+        }
+        return super.lastUsedNanos();
+    }
+
+    /** Muster's own entities, such as rate limits, may have a queue in memory for as long as they have a timer. */
+    @Override
+    public boolean isRestorable() {
+        return entities().isRestorable()
+                && !needs(Need.REPLY)
+                && !needs(Need.SUBSCRIPTION)
+                && !(entities().isBuiltIn() && timerBytes() > 0);
+    }
+
+    /** Thread safe; the result may be stale. */
+    @Override
+    public long bytes() {
+        return footprint == null ? 0 : footprint.bytes();
+    }
+
+    @Override
+    public void remeasure() {
+        if (footprint != null && footprint.isStale()) {
+            tell(Footprint.Command.MEASURE);
+        }
     }
 
     @Override

@@ -42,6 +42,8 @@ public interface EntityFeature {
         RECENT_USE,
         /** The entity must not be evicted. Any thread may ask for this. */
         RESIDENCE,
+        /** The entity must not be evicted for lack of memory, because it would miss updates. Any thread may ask for this. */
+        SUBSCRIPTION,
         /** The entity has to be evicted as soon as it is not in use, even if the node has room for it. */
         EVICTION,
         /** A caller is waiting for a deferred reply. Any thread may ask for this. */
@@ -67,6 +69,17 @@ public interface EntityFeature {
     /** Returns the request from the same source as {@code id} whose reply this feature is holding back, if any. */
     default @Nullable ParkedRequest findParked(KeyedRequestId id) {
         return null;
+    }
+
+    /** Is called before {@code onActivate}. */
+    default void onActivating() {}
+
+    /** Is called after {@code onPassivate} if the entity is evicted, and its timers have to go on. */
+    default void keepTimers() {}
+
+    /** Returns the estimated size of the running timers, which is 0 if there are none. Any thread may call this. */
+    default long timerBytes() {
+        return 0;
     }
 
     /** Is called after the outputs of {@code onActivate} have been performed. */

@@ -15,6 +15,7 @@ import dev.muster.sharding.core.delivery.Outbox;
 import dev.muster.sharding.core.entity.EntityFeature.Need;
 import dev.muster.sharding.core.keyed.UnstoredReplies;
 import dev.muster.sharding.core.storage.EntityStorage;
+import dev.muster.sharding.foundation.memory.HeapWalk;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
 import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
@@ -311,6 +312,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     @Nullable
     Throwable runOnActivate() {
         Turn turn = recovery == null ? new Turn(this, null) : recovery;
+        mailbox.forEachFeature(EntityFeature::onActivating);
         Throwable failure = turns.runCallback(turn, behavior::activate);
         recovery = null;
         if (failure != null) {
@@ -341,6 +343,14 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
                 submit(new RequestAdmission.Resumed(entry.copy(), entry));
             }
         }
+    }
+
+    /** Passes on the objects that hold the entity's data. */
+    void addRootsTo(HeapWalk walk) {
+        walk.addRoot(behavior.entity());
+        walk.addRoot(behavior.stateIfPresent());
+        walk.addRoot(tracker);
+        walk.addRoot(storage.retainedData());
     }
 
     /** Returns whether passivation would lose work or end a subscription. Thread safe; the result may be stale. */

@@ -291,6 +291,10 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         putBack(delivery);
     }
 
+    final boolean isHandledAsk(RequestDelivery delivery) {
+        return handledAsks != null && handledAsks.contains(delivery);
+    }
+
     /** Forgets an ask, and returns whether {@link #putBackAfterHandler} has queued it. */
     final boolean takeHandledAsk(RequestDelivery delivery) {
         return handledAsks != null && handledAsks.remove(delivery);
@@ -406,7 +410,18 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     @Override
     final boolean canCloseWhenEmpty() {
-        return lifecycle.phase() == Phase.INACTIVE && waitingTellsIfPresent() == null;
+        return lifecycle.phase() == Phase.INACTIVE
+                && waitingTellsIfPresent() == null
+                && (timerBytes() == 0 || shard.isStopping() || shard.isStopped());
+    }
+
+    /** See {@link EntityFeature#timerBytes}. */
+    final long timerBytes() {
+        long bytes = 0;
+        for (EntityFeature feature : features) {
+            bytes += feature == null ? 0 : feature.timerBytes();
+        }
+        return bytes;
     }
 
     /** Answers the other copies of a keyed request with its outcome. Call this before replying. */

@@ -18,4 +18,17 @@ public interface Evictable {
      * Returns whether the entity may be passivated now: it is fully active and has no pending work that would be lost.
      */
     boolean isEvictable();
+
+    /** Returns whether an eviction would lose nothing, because the entity can be restored from the store. */
+    default boolean isRestorable() {
+        return false;
+    }
+
+    /** Returns the estimated size of the entity. */
+    default long bytes() {
+        return 0;
+    }
+
+    /** Has the entity estimate its size again if that may have changed. */
+    default void remeasure() {}
 }

@@ -17,6 +17,9 @@ public final class EvictionEntry<T extends Evictable> {
      */
     boolean isTracked = true;
 
+    /** The entity's size, from its selection for lack of memory until it has left or stays. Otherwise 0. */
+    long leavingBytes;
+
     long sampledLastUsedNanos;
     int sampledUses;
     /** The sampled use count, with recent uses weighted more heavily. */

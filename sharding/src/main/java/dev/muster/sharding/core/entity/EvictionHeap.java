@@ -36,6 +36,10 @@ abstract class EvictionHeap<T extends Evictable> {
         return entries.get(0);
     }
 
+    EvictionEntry<T> get(int position) {
+        return entries.get(position);
+    }
+
     List<EvictionEntry<T>> toList() {
         return List.copyOf(entries);
     }

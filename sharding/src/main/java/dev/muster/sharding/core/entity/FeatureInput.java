@@ -11,6 +11,11 @@ public interface FeatureInput {
     /** Handles the input. The instance may be a later one than that which has caused it. */
     void handle(EntityInstance instance);
 
+    /** Returns true if the input needs no turn now. It is called on arrival, whether or not the entity is active. */
+    default boolean tryEndOnArrival(EntityMailbox mailbox) {
+        return false;
+    }
+
     /** Returns how the lifecycle treats the input. */
     default Input kind() {
         return Input.OwnWork.CONTINUATION;

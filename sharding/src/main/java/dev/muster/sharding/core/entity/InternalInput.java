@@ -31,7 +31,8 @@ final class InternalInput extends Mailbox.MessageNode {
             mailbox.shard().recentOutcomes().onQueuePassed(outcome);
             return true;
         }
-        return message instanceof WaitingTells;
+        return message instanceof WaitingTells
+                || (message instanceof FeatureInput input && input.tryEndOnArrival(mailbox));
     }
 
     @Override

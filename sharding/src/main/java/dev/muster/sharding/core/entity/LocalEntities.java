@@ -2,11 +2,13 @@ package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.log.RepeatedFailures;
+import dev.muster.sharding.Remember;
 import dev.muster.sharding.core.lifecycle.Input.Control;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.core.storage.TypeStorage;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 import dev.muster.sharding.foundation.codec.WireNames;
+import dev.muster.sharding.foundation.memory.EntityMemory;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.observation.EntityTypeObserver;
 import dev.muster.sharding.foundation.observation.Observers;
@@ -26,9 +28,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Cancellable;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import scala.concurrent.ExecutionContext;
 
@@ -41,6 +46,8 @@ public final class LocalEntities {
     private static final int DEFAULT_MAX_QUEUED_REQUESTS = 100_000;
     /** The maximum number of entities that are being activated for a scheduled wake-up at the same time. */
     private static final int MAX_CONCURRENT_WAKEUPS = 64;
+
+    private static final int MAX_VISITS_PER_TICK = 500;
 
     private final ActorSystem system;
     private final Executor executor;
@@ -66,7 +73,13 @@ public final class LocalEntities {
     private final AtomicInteger waitingTells = new AtomicInteger();
     private final AtomicInteger blockedTells = new AtomicInteger();
     private final DetachedPipes detachedPipes = new DetachedPipes();
+    private final boolean isRestorable;
+    private final EntityMemory.@Nullable Account memory;
     private volatile long coarseNanos;
+    private volatile @Nullable LongAdder arrivals;
+
+    /** How many more entities {@link #tick} has to visit, because any of them may have changed since it was measured. */
+    private volatile int unvisitedEntities;
 
     /** A shard whose entities are being passivated, with a live view of those that are left. */
     private record StoppingShard(long sinceNanos, Collection<? extends RunningEntity> entities) {}
@@ -74,6 +87,7 @@ public final class LocalEntities {
     /**
      * Creates the services for one entity type.
      *
+     * @param memory null in a simulation, whose runs must not depend on the heap
      * @param hasLease returns whether the node's lease is valid at this moment
      * @param declaredQueries the wire names of the requests that the application has declared to be reads
      */
@@ -82,6 +96,7 @@ public final class LocalEntities {
             EntityTypeContext typeContext,
             EntityExecutor threads,
             MemoryBudget budget,
+            @Nullable EntityMemory memory,
             BooleanSupplier hasLease,
             String nodeAddress,
             Set<String> declaredQueries) {
@@ -108,6 +123,9 @@ public final class LocalEntities {
                 platform::nanoTime,
                 task -> platform.scheduleAsHeartbeat(() -> scheduleOnce(RepeatedFailures.INTERVAL, task)));
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
+        this.isRestorable =
+                typeContext.protocol().isPersistent() && typeContext.settings().remember() != Remember.ENTITIES;
+        this.memory = memory == null ? null : memory.open(this::evictBytes);
     }
 
     public EntityTypeContext typeContext() {
@@ -173,6 +191,45 @@ public final class LocalEntities {
 
     public MemoryBudget budget() {
         return budget;
+    }
+
+    /** Returns null in a simulation. */
+    public EntityMemory.@Nullable Account memory() {
+        return memory;
+    }
+
+    /** Returns whether the type's entities may be evicted for lack of memory. */
+    boolean isRestorable() {
+        return isRestorable;
+    }
+
+    /** Returns whether the type is one of Muster's own, such as that of locks. Those start even on a full node. */
+    boolean isBuiltIn() {
+        return typeContext.typeName().startsWith("muster-");
+    }
+
+    /** Returns whether entities that cannot be evicted leave no room to start one of this type. */
+    public boolean isMemoryFull() {
+        return memory != null && memory.isFull() && !isBuiltIn();
+    }
+
+    /** Returns the number of entities in memory. */
+    public int activeCount() {
+        synchronized (passivation) {
+            return passivation.trackedCount();
+        }
+    }
+
+    /** Counts the requests that arrive from now on, or stops counting if the argument is null. */
+    public void countArrivalsIn(@Nullable LongAdder counter) {
+        arrivals = counter;
+    }
+
+    void onArrival() {
+        LongAdder counter = arrivals;
+        if (counter != null) {
+            counter.increment();
+        }
     }
 
     public ShardingStats counters() {
@@ -251,7 +308,46 @@ public final class LocalEntities {
             idle = passivation.sweep(lastTickNanos);
         }
         idle.forEach(activation -> activation.tell(Control.EVICT));
+        remeasureSome();
         warnAboutSlowShardStops(nowNanos);
+    }
+
+    /** Is called when an entity has handled a message without being measured afterward. */
+    void onFootprintStale() {
+        if (unvisitedEntities != Integer.MAX_VALUE) {
+            unvisitedEntities = Integer.MAX_VALUE;
+        }
+    }
+
+    private void remeasureSome() {
+        if (unvisitedEntities <= 0) {
+            return;
+        }
+        List<MailboxRunner> visited;
+        synchronized (passivation) {
+            unvisitedEntities = Math.min(unvisitedEntities, passivation.trackedCount()) - MAX_VISITS_PER_TICK;
+            visited = passivation.visitNext(MAX_VISITS_PER_TICK);
+        }
+        visited.forEach(Evictable::remeasure);
+    }
+
+    private void evictBytes(long bytes) {
+        if (isRestorable) {
+            updatePassivation(() -> passivation.evictBytes(bytes, platform.nanoTime()))
+                    .forEach(activation -> activation.tell(Control.EVICT));
+        }
+    }
+
+    /** Runs a change that may select entities for lack of memory, or end that selection. */
+    private <R> R updatePassivation(Supplier<R> change) {
+        synchronized (passivation) {
+            long before = passivation.leavingBytes();
+            R result = change.get();
+            if (memory != null) {
+                memory.addLeaving(passivation.leavingBytes() - before);
+            }
+            return result;
+        }
     }
 
     /**
@@ -296,15 +392,14 @@ public final class LocalEntities {
      * active.
      */
     boolean tryCancelEviction(EvictionEntry<MailboxRunner> entry) {
-        synchronized (passivation) {
-            return passivation.tryCancelEviction(entry, coarseNanos);
-        }
+        return updatePassivation(() -> passivation.tryCancelEviction(entry, coarseNanos));
     }
 
     /** Removes an entity from the passivation policy. */
     void onDeactivated(EvictionEntry<MailboxRunner> entry) {
-        synchronized (passivation) {
+        updatePassivation(() -> {
             passivation.remove(entry);
-        }
+            return entry;
+        });
     }
 }

@@ -82,6 +82,7 @@ public abstract class MeteredMailbox extends MailboxRunner {
     final void countUse() {
         markUsed();
         uses++;
+        entities.onArrival();
     }
 
     @Override
@@ -259,6 +260,10 @@ public abstract class MeteredMailbox extends MailboxRunner {
     /** Charges for a write until {@link #onInputEnded}. */
     final void onWriteStarted(long bytes) {
         writeBytes = (int) Math.min(Integer.MAX_VALUE, bytes);
+    }
+
+    final int writeBytes() {
+        return writeBytes;
     }
 
     /** Is called when the entity has served its first input, or has failed to. */

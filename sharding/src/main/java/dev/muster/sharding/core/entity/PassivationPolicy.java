@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides which entities of one type to passivate on one node, either because they are idle or because the capacity is
- * exceeded. It only selects them; the caller passivates them.
+ * Decides which entities of one type to passivate on one node, because they are idle, the capacity is exceeded or the
+ * node needs memory. It only selects them; the caller passivates them.
  *
  * <p>Requests do not pass through this class. The delivering thread records the time and a use count on the entity
  * itself, and this class samples the entities one at a time. It keeps them in a heap, ordered by their last sampled
@@ -62,6 +62,8 @@ public final class PassivationPolicy<T extends Evictable> {
     private long ageStartNanos;
     private int age;
     private long nextArrivalOrder;
+    private long leavingBytes;
+    private int nextVisited;
 
     public PassivationPolicy(PassivationLimits limits, long nowNanos) {
         this.limits = limits;
@@ -83,6 +85,50 @@ public final class PassivationPolicy<T extends Evictable> {
             removeFromHeaps(entry);
         }
         entry.isTracked = false;
+        setLeavingBytes(entry, 0);
+    }
+
+    private void setLeavingBytes(EvictionEntry<T> entry, long bytes) {
+        leavingBytes += bytes - entry.leavingBytes;
+        entry.leavingBytes = bytes;
+    }
+
+    /** Returns the size of the entities that {@link #evictBytes} has selected, and that are still active. */
+    public long leavingBytes() {
+        return leavingBytes;
+    }
+
+    /** Selects and returns the least used entities that can be restored, until their size reaches {@code bytes}. */
+    public List<T> evictBytes(long bytes, long nowNanos) {
+        advanceAge(nowNanos);
+        checkPinned(PINNED_CHECKS_PER_ACTIVATION);
+        List<T> evicted = new ArrayList<>();
+        long target = leavingBytes + bytes;
+        int refreshes = 0;
+        for (int samples = 0;
+                samples < MAX_SAMPLES_PER_SWEEP && leavingBytes < target && !evictionOrder.isEmpty();
+                samples++) {
+            EvictionEntry<T> entry = evictionOrder.first();
+            if (!entry.entity.isEvictable() || !entry.entity.isRestorable()) {
+                pin(entry);
+            } else if (refreshes < MAX_SAMPLES_PER_ACTIVATION * (1 + evicted.size()) && refreshIfUsed(entry)) {
+                refreshes++;
+            } else {
+                evict(entry, evicted);
+                setLeavingBytes(entry, Math.max(1, entry.entity.bytes()));
+            }
+        }
+        return evicted;
+    }
+
+    /** Returns some of the entities, so that successive calls return about all of them. */
+    public List<T> visitNext(int maxEntities) {
+        List<T> visited = new ArrayList<>();
+        while (visited.size() < Math.min(maxEntities, byLastUse.size())) {
+            nextVisited = (nextVisited + 1) % byLastUse.size();
+            visited.add(byLastUse.get(nextVisited).entity);
+        }
+        return visited;
     }
 
     /**
@@ -91,8 +137,10 @@ public final class PassivationPolicy<T extends Evictable> {
      */
     public boolean tryCancelEviction(EvictionEntry<T> entry, long nowNanos) {
         boolean isIdle = nowNanos - entry.entity.lastUsedNanos() >= limits.idleNanos();
-        boolean stays = !entry.entity.isEvictable() || (!isIdle && trackedCount() < limits.capacity());
+        boolean isForMemory = entry.leavingBytes > 0 && entry.entity.isRestorable();
+        boolean stays = !entry.entity.isEvictable() || (!isIdle && !isForMemory && trackedCount() < limits.capacity());
         if (stays && !entry.isTracked) {
+            setLeavingBytes(entry, 0);
             entry.isTracked = true;
             sampleAndInsert(entry);
         }

@@ -225,6 +225,7 @@ public final class RequestRejector {
             case ENTITY_FULL -> "has " + waitingRequests + " requests waiting";
             case QUEUES_FULL -> "is on a node whose memory budget has no room for this request";
             case ACTIVATIONS_FULL -> "is on a node that is activating too many entities";
+            case MEMORY_FULL -> "is on a node whose heap is full of entities that cannot be evicted";
             case ENTITY_STALLED, TYPE_STALLED ->
                 "has no room for more tells that wait for a lease, the store, a rollout or an outbox";
             case TOO_LATE -> "is overloaded, and would not get to this request within its timeout";

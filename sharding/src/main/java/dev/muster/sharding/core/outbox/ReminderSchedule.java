@@ -21,6 +21,7 @@ import dev.muster.sharding.core.entity.RequestRejector;
 import dev.muster.sharding.core.entity.Turn;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.protocol.ProcessType;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.FailureCodec;
@@ -75,9 +76,16 @@ final class ReminderSchedule {
         instance.wakeup().update();
     }
 
+    /** Returns whether Muster has set a reminder in order to delete data. */
+    private boolean isExpiry(Reminder reminder) {
+        ProcessType process = mailbox.entities().typeContext().protocol().process();
+        return reminder.name().equals(DeliveryState.TOMBSTONE_REMINDER)
+                || (process != null && process.isExpiry(reminder.name()));
+    }
+
     private void fire(Reminder due) {
         long earlyMillis = due.dueMillis() - mailbox.platform().earliestMillis();
-        if (earlyMillis > 0 && DeliveryState.isExpiry(due)) { // The wall clock has jumped forward.
+        if (earlyMillis > 0 && isExpiry(due)) { // The wall clock has jumped forward.
             Objects.requireNonNull(tracker.reminders())
                     .postponeUntil(due, mailbox.platform().currentTimeMillis() + earlyMillis);
             return;

@@ -56,6 +56,11 @@ public final class OwnedSubscriptions implements EntityFeature {
         }
     }
 
+    @Override
+    public boolean needs(Need need) {
+        return need == Need.SUBSCRIPTION && !byKey.isEmpty();
+    }
+
     private void cancel(String key) {
         Followed<?> followed = byKey.remove(key);
         if (followed != null) {

@@ -27,10 +27,12 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the pipes and timers of an entity. Timers end with their instance. The result of a pipe outlives a failure of
+ * Runs the pipes and timers of an entity. Timers end with their instance, unless that is evicted. A timer then
+ * activates the entity again, and the new {@code onActivate} does not replace it. The result of a pipe outlives a failure of
  * its instance, unless the entity has been erased or the pipe has been restarted, so this feature serves all
  * instances of an activation and numbers them. Without a node lease, timers and results wait. So do the
  * timers of a node that is finishing its last requests, unless a caller may be waiting for one.
@@ -49,6 +51,8 @@ public final class PipesAndTimers implements EntityFeature {
                     || output instanceof Cancel
                     || output instanceof Erase,
             instance -> new PipesAndTimers(instance.mailbox()));
+
+    private static final int TIMER_BYTES = 300;
 
     private final EntityMailbox mailbox;
 
@@ -72,8 +76,16 @@ public final class PipesAndTimers implements EntityFeature {
     /** The same for the pipes of each call site that has been restarted. Any thread may read it. */
     private volatile Map<Long, Integer> firstValidInstanceBySite = Map.of();
 
-    // The remaining fields belong to the current instance.
     private @Nullable RunningTimers timers;
+
+    /** Whether the timers are those of an evicted instance, and no other has been activated since. */
+    private boolean areTimersKept;
+
+    // The remaining fields belong to the current instance.
+
+    /** The keys of the evicted instance's timers, while {@code onActivate} runs. */
+    private Set<String> keptKeys = Set.of();
+
     private @Nullable ParkedCalls calls;
     private boolean hasStartedParkedPipe;
     private boolean hasStartedMessagePipe;
@@ -100,14 +112,14 @@ public final class PipesAndTimers implements EntityFeature {
     public void perform(BehaviorOutput output, Turn turn) {
         if (output instanceof Pipe pipe) {
             startPipe(pipe, turn);
-        } else if (output instanceof Schedule timer) {
+        } else if (output instanceof Schedule timer && !keptKeys.contains(timer.key())) {
             timers().start(
                             new TimerFired(timer.key(), timer.request(), null, turn.context(), isStartWork(turn)),
                             timer.delay());
             if (calls != null && calls.isContinuedBy(turn)) {
                 calls.onTimerStarted(timer.key());
             }
-        } else if (output instanceof Repeat timer) {
+        } else if (output instanceof Repeat timer && !keptKeys.contains(timer.key())) {
             timers().start(
                             new TimerFired(
                                     timer.key(),
@@ -118,6 +130,9 @@ public final class PipesAndTimers implements EntityFeature {
                             timer.period());
         } else if (output instanceof Cancel cancel && timers != null) {
             timers.cancel(cancel.key());
+            if (keptKeys.contains(cancel.key())) {
+                keptKeys = timers.keys().stream().filter(keptKeys::contains).collect(Collectors.toSet());
+            }
             if (calls != null) {
                 calls.onTimerCanceled(cancel.key());
             }
@@ -293,6 +308,37 @@ public final class PipesAndTimers implements EntityFeature {
     @Override
     public void onMailboxClosed() {
         pendingPipes().forEach(this::detach);
+        if (timers != null) {
+            timers.cancelAll();
+        }
+    }
+
+    @Override
+    public void keepTimers() {
+        areTimersKept = true;
+    }
+
+    @Override
+    public long timerBytes() {
+        RunningTimers running = timers;
+        return running == null ? 0 : (long) running.count() * TIMER_BYTES;
+    }
+
+    /** Returns false unless the timer's entity has been evicted. */
+    boolean tryActivateFor(TimerFired timer) {
+        if (areTimersKept && timers != null && timers.isCurrent(timer)) {
+            timers.activateFor(timer);
+        }
+        return areTimersKept;
+    }
+
+    @Override
+    public void onActivating() {
+        if (areTimersKept && timers != null) {
+            keptKeys = timers.keys();
+            timers.fireDue();
+        }
+        areTimersKept = false;
     }
 
     /**
@@ -339,7 +385,12 @@ public final class PipesAndTimers implements EntityFeature {
             }
             hasActivationTimer |= output instanceof Schedule || output instanceof Repeat;
         }
-        activationTimers = timers == null ? List.of() : timers.oneTimeTimers();
+        activationTimers = timers == null
+                ? List.of()
+                : timers.oneTimeTimers().stream()
+                        .filter(timer -> !keptKeys.contains(timer.key()))
+                        .toList();
+        keptKeys = Set.of();
     }
 
     void onTimerFired(EntityInstance instance, TimerFired timer) {
@@ -469,18 +520,18 @@ public final class PipesAndTimers implements EntityFeature {
         if (need == Need.SAME_INSTANCE) {
             return hasUnfinishedParkedCall();
         }
-        RunningTimers running = timers;
-        return need == Need.RECENT_USE && running != null && !running.isEmpty();
+        return need == Need.RECENT_USE && timerBytes() > 0;
     }
 
     @Override
     @SuppressWarnings("NonAtomicVolatileUpdate") // Only the entity's thread writes.
     public boolean close() {
-        if (timers != null) {
+        if (timers != null && !areTimersKept) {
             timers.cancelAll();
+            timers = null;
         }
         currentInstance++;
-        timers = null;
+        keptKeys = Set.of();
         calls = null;
         pipeOwner = null;
         hasStartedParkedPipe = false;

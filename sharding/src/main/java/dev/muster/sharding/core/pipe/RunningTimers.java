@@ -4,17 +4,26 @@ import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.entity.EntityInstance;
 import dev.muster.sharding.core.entity.EntityMailbox;
 import dev.muster.sharding.core.entity.FeatureInput;
+import dev.muster.sharding.core.lifecycle.Input;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
 
-/** The running timers of one entity instance. Not thread safe, except for {@link #isEmpty}: the instance owns it. */
+/** The running timers of one entity. Not thread safe, except for {@link #count}. */
 final class RunningTimers {
+    /** How long a due timer waits for its evicted entity before it activates it again. */
+    private static final Duration ACTIVATION_RETRY_DELAY = Duration.ofSeconds(5);
+
     private final EntityMailbox mailbox;
-    private final Map<String, ScheduledTimer> timersByKey = new HashMap<>();
+    private final Map<String, ScheduledTimer> timersByKey = new HashMap<>(2);
+
+    /** The keys of the timers that have become due while their entity was evicted, in that order. */
+    private List<String> dueKeys = List.of();
 
     /**
      * The mailbox message of a timer, with a null period for a one-time timer. A periodic timer is rescheduled only
@@ -29,6 +38,12 @@ final class RunningTimers {
             if (feature != null) {
                 feature.onTimerFired(instance, this);
             }
+        }
+
+        @Override
+        public boolean tryEndOnArrival(EntityMailbox mailbox) {
+            PipesAndTimers feature = mailbox.findFeature(PipesAndTimers.class);
+            return feature != null && feature.tryActivateFor(this);
         }
     }
 
@@ -85,8 +100,39 @@ final class RunningTimers {
         timersByKey.clear();
     }
 
+    /** Activates the evicted entity for a timer, which then waits for {@link #fireDue}. */
+    void activateFor(TimerFired due) {
+        if (!dueKeys.contains(due.key())) {
+            dueKeys = dueKeys.isEmpty() ? new ArrayList<>(1) : dueKeys;
+            dueKeys.add(due.key());
+        }
+        start(due, ACTIVATION_RETRY_DELAY);
+        mailbox.markUsed();
+        mailbox.tell(Input.Control.ACTIVATE);
+    }
+
+    /** Enqueues the timers that have waited. Each gets a new message, because that of its retry may be queued already. */
+    void fireDue() {
+        for (String key : dueKeys) {
+            ScheduledTimer waiting = timersByKey.get(key);
+            if (waiting != null) {
+                TimerFired due = waiting.timerFired();
+                TimerFired copy =
+                        new TimerFired(key, due.request(), due.period(), due.context(), /* isStartWork= */ false);
+                waiting.timer().cancel();
+                timersByKey.put(key, new ScheduledTimer(copy, waiting.timer()));
+                mailbox.tell(copy);
+            }
+        }
+        dueKeys = List.of();
+    }
+
+    Set<String> keys() {
+        return Set.copyOf(timersByKey.keySet());
+    }
+
     /** Thread safe; the result may be stale. */
-    boolean isEmpty() {
-        return timersByKey.isEmpty();
+    int count() {
+        return timersByKey.size();
     }
 }

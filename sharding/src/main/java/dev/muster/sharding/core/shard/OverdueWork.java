@@ -6,6 +6,7 @@ import dev.muster.sharding.core.outbox.RepairCommand;
 import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +43,11 @@ public final class OverdueWork implements Extension {
     public void publish(ShardHost shard) {
         shards.add(shard);
         shard.whenStopped(() -> shards.remove(shard));
+    }
+
+    /** Returns a live view of the shards that run on this node. */
+    public Collection<ShardHost> shards() {
+        return Collections.unmodifiableSet(shards);
     }
 
     /** Returns this node's overdue items, oldest first. This reads only memory, and activates no entity. */

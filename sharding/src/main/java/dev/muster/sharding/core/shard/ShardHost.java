@@ -25,6 +25,7 @@ import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.foundation.request.WaitingTellCharge;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -82,6 +83,10 @@ public final class ShardHost {
         this.activationHost = new Activation.Host(shard, this::onActivationClosed);
         this.epoch = epoch;
         this.ownerActor = ownerActor;
+    }
+
+    public LocalEntities entities() {
+        return entities;
     }
 
     public boolean hasProcesses() {
@@ -176,6 +181,9 @@ public final class ShardHost {
     }
 
     private Admission admitActivation(RequestDelivery delivery) {
+        if (entities.isMemoryFull()) {
+            return Admission.MEMORY_FULL;
+        }
         MemoryBudget budget = entities.budget();
         if (budget.usedBytes(MemoryUse.ACTIVATIONS) >= MIN_PENDING_ACTIVATIONS * MeteredMailbox.ACTIVATION_BYTES
                 && !budget.hasRoom(MemoryUse.ACTIVATIONS, MeteredMailbox.ACTIVATION_BYTES, 0)) {
@@ -196,6 +204,8 @@ public final class ShardHost {
         int waitingRequests = activation == null ? 0 : activation.waitingRequests();
         if (admission == Admission.TOO_LATE) {
             entities.counters().refusedLateAsks.increment();
+        } else if (admission == Admission.MEMORY_FULL) {
+            Objects.requireNonNull(entities.memory()).recordRefusal();
         } else if (admission.isStalled()) {
             entities.budget().recordRefusal(MemoryUse.WAITING_TELLS);
         } else if (waitingRequests < entities.maxQueuedRequests()) {

@@ -130,6 +130,11 @@ public interface EntityStorage {
         throw new AssertionError("the store was requested for an entity without storage");
     }
 
+    /** Returns the copy of the entity's data that this storage keeps in memory, if any. */
+    default @Nullable Object retainedData() {
+        return null;
+    }
+
     /** Returns the name of the store, for log and error messages. */
     default String displayName() {
         return "nothing";

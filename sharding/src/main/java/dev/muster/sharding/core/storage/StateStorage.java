@@ -72,6 +72,11 @@ final class StateStorage implements EntityStorage {
         return "the state store";
     }
 
+    @Override
+    public @Nullable Object retainedData() {
+        return backup == null ? formerVersion : backup.committed();
+    }
+
     /** A patch leaves the revision unchanged. */
     @Override
     public long fencedVersion() {

@@ -33,6 +33,9 @@ public interface ProcessType {
     /** Returns whether the process has set a reminder for its own use. */
     boolean ownsReminder(String name);
 
+    /** Returns whether a reminder erases the process when its retention has passed. */
+    boolean isExpiry(String reminderName);
+
     /** Returns the reason why an operator must not discard the process's own messages and reminders. */
     String discardRefusal();
 }

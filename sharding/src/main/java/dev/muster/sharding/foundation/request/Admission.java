@@ -9,6 +9,8 @@ public enum Admission {
     QUEUES_FULL,
     /** The entity is not in memory, and the memory budget has no room for another activation. */
     ACTIVATIONS_FULL,
+    /** The entity is not in memory, and entities that cannot be evicted leave no room for it. */
+    MEMORY_FULL,
     /** The request is a tell, and those that wait at its entity hold their share of the memory budget. */
     ENTITY_STALLED,
     /** The request is a tell to a type that has waiting tells, and the node has no room for more of those. */

@@ -77,6 +77,7 @@ public final class SimulatedShard {
                 typeContext,
                 node,
                 node.asks().budget(),
+                null,
                 node::checkLease,
                 node.name(),
                 node.application().queriesOf(typeContext.typeName()));

@@ -1,0 +1,219 @@
+package dev.muster.runtime.usage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.runtime.Node;
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.Overloaded;
+import dev.muster.sharding.Request;
+import dev.muster.sharding.bridge.MemoryUsage;
+import dev.muster.sharding.bridge.WorkProfile;
+import dev.muster.sharding.foundation.memory.EntityMemory;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs entities of 100 kB on a real node that assumes a heap of 10 MB. */
+@Tag("extended")
+@Tag("real-time")
+class EntityMemoryTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final int HEAP_BYTES = 10_000_000;
+    private static final int SIZE = 100_000;
+
+    private final Set<String> active = ConcurrentHashMap.newKeySet();
+    private final Map<String, Integer> rings = new ConcurrentHashMap<>();
+    private final CompletableFuture<Integer> release = new CompletableFuture<>();
+    private final byte[] sharedCache = new byte[20 * SIZE];
+    private Node node;
+
+    public record Text(String value) {}
+
+    public record Fill() implements Request<Document, Void> {}
+
+    public record Length() implements Request<Document, Integer> {}
+
+    public record Alarm(Duration delay) implements Request<Document, Void> {}
+
+    public record Ring(String key) implements Request<Document, Void> {}
+
+    public record Fetch() implements Request<Document, Void> {}
+
+    public record Block() implements Request<Document, Integer> {}
+
+    public record Load() implements Request<Cache, Integer> {}
+
+    public record Drop() implements Request<Cache, Void> {}
+
+    public final class Document extends DurableEntity<Document, Text> {
+        Document() {
+            super(new Text(""));
+            on(Fill.class, fill -> save(new Text("x".repeat(SIZE))).thenDone());
+            on(Length.class, length -> reply(state().value().length()));
+            on(Block.class, block -> reply(release.join()));
+            on(Alarm.class, alarm -> {
+                timers().after("alarm", alarm.delay(), new Ring("alarm"));
+                return done();
+            });
+            on(Ring.class, ring -> {
+                rings.merge(id() + " " + ring.key(), 1, Integer::sum);
+                return done();
+            });
+            on(Fetch.class, fetch -> {
+                pipe(release, result -> new Ring("pipe"));
+                return done();
+            });
+        }
+
+        @Override
+        protected void onActivate() {
+            active.add(id());
+            if (id().startsWith("beating")) {
+                timers().every("beat", Duration.ofSeconds(2), new Ring("beat"));
+            }
+        }
+
+        @Override
+        protected void onPassivate() {
+            active.remove(id());
+        }
+    }
+
+    public static final class Cache extends Entity<Cache> {
+        private byte[] own = {};
+
+        Cache(byte[] shared) {
+            on(Load.class, load -> {
+                int before = own.length;
+                own = new byte[SIZE];
+                return reply(before + shared[0]);
+            });
+            on(Drop.class, drop -> {
+                own = new byte[0];
+                return done();
+            });
+        }
+    }
+
+    @BeforeEach
+    void start(@TempDir Path data) {
+        node = Node.named("memory")
+                .data(data)
+                .shards(4)
+                .entity(Document.class, Document::new)
+                .entity(Cache.class, () -> new Cache(sharedCache))
+                .start();
+        EntityMemory.of(node.system()).assumeHeap(HEAP_BYTES);
+    }
+
+    @AfterEach
+    void stop() {
+        release.complete(0);
+        node.close();
+    }
+
+    @Test
+    void a_burst_of_five_times_the_heap_is_stored_and_read_back() {
+        askAll("d", 500, new Fill());
+
+        await().atMost(PATIENCE).until(() -> active.size() <= 40);
+        assertThat(askAll("d", 500, new Length())).containsOnly(SIZE);
+        assertThat(active).hasSizeGreaterThan(20);
+    }
+
+    @Test
+    void the_timer_of_an_evicted_entity_activates_it_and_fires_once() {
+        askAll("alarmed", 100, new Fill());
+        askAll("alarmed", 100, new Alarm(Duration.ofSeconds(2)));
+        await().atMost(PATIENCE).until(() -> active.size() <= 40);
+
+        await().atMost(PATIENCE).until(() -> rings.size() == 100);
+
+        assertThat(rings.values()).containsOnly(1);
+    }
+
+    @Test
+    void the_timer_that_on_activate_starts_keeps_firing_although_it_outlasts_each_instance() {
+        askAll("beating", 100, new Fill());
+
+        await().atMost(PATIENCE)
+                .until(() -> rings.values().stream().filter(count -> count >= 2).count() == 100);
+    }
+
+    @Test
+    void an_entity_with_a_pipe_stays() {
+        node.entity(Document.class, "waiting").await(new Fill());
+        node.entity(Document.class, "waiting").await(new Fetch());
+
+        askAll("d", 100, new Fill());
+        await().atMost(PATIENCE).until(() -> active.size() <= 40);
+
+        assertThat(active).contains("waiting");
+    }
+
+    @Test
+    void entities_that_store_nothing_stay_and_others_are_refused_until_there_is_room() {
+        assertThatExceptionOfType(Overloaded.class)
+                .isThrownBy(() -> IntStream.range(0, 100).forEach(number -> load("c" + number)))
+                .withMessageContaining("full of entities that cannot be evicted");
+        assertThat(MemoryUsage.byType(node.system()).get(0).entities()).isBetween(35, 60);
+        assertThat(load("c1")).isEqualTo(SIZE);
+
+        IntStream.range(0, 10)
+                .forEach(number -> node.entity(Cache.class, "c" + number).await(new Drop()));
+
+        await().atMost(PATIENCE).ignoreException(Overloaded.class).until(() -> load("c99") == 0);
+    }
+
+    @Test
+    void the_largest_entity_is_reported_without_what_it_shares() {
+        List.of("first", "second", "first").forEach(this::load);
+        node.entity(Cache.class, "first").await(new Drop());
+
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(MemoryUsage.largest(node.system(), 1))
+                        .singleElement()
+                        .matches(entity -> entity.id().equals("second") && entity.bytes() / SIZE == 1));
+    }
+
+    @Test
+    void a_profile_shows_a_handler_that_does_not_return_and_its_queue() throws InterruptedException {
+        node.entity(Document.class, "stuck").await(new Length());
+        IntStream.range(0, 4)
+                .forEach(number -> node.entity(Document.class, "stuck").tell(new Block()));
+        await().atMost(PATIENCE)
+                .until(() ->
+                        WorkProfile.currentLoad(node.system()).contains(new WorkProfile.Load("Document", 3, 1, 0)));
+
+        WorkProfile profile = WorkProfile.record(node.system(), Duration.ofMillis(100));
+
+        assertThat(profile.slowest(5)).containsExactly(new WorkProfile.OfEntity("Document", "stuck", 3, 100, 0));
+        assertThat(profile.byType()).singleElement().matches(type -> type.queuedMillis() > 2 * type.handlerMillis());
+    }
+
+    private int load(String id) {
+        return node.entity(Cache.class, id).await(new Load());
+    }
+
+    private <R> List<R> askAll(String prefix, int count, Request<Document, R> request) {
+        List<CompletableFuture<R>> replies = IntStream.range(0, count)
+                .mapToObj(number -> node.entity(Document.class, prefix + number)
+                        .ask(request, PATIENCE)
+                        .toCompletableFuture())
+                .toList();
+        return replies.stream().map(CompletableFuture::join).toList();
+    }
+}
