@@ -30,6 +30,7 @@ import dev.muster.membership.Subscription;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.Internal;
 import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.threads.ApplicationCode;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.HeldEffects;
 import dev.muster.membership.threads.NodeThreads;
@@ -152,14 +153,15 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
                 ? null
                 : new DurableLogClient(
                         durableLog, threads.newElasticPool(threads.named("muster-crdt-log"), MAX_LOG_THREADS));
-        Executor blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
+        Executor subscribers =
+                ApplicationCode.of(system).newExecutor("muster-crdt-subscriber", "A subscriber to replicated data");
         HybridClock clock = new HybridClock(settings.maxClockDrift().toMillis());
         this.store = new CrdtStore(
                 self.uid(),
                 clock,
                 System::currentTimeMillis,
                 new SteadyClock(System::currentTimeMillis, System::nanoTime));
-        this.handleContext = new HandleContext(blocking, threads::delayed, new HandleReplication());
+        this.handleContext = new HandleContext(subscribers, threads::delayed, new HandleReplication());
         this.values = new StoreBackedValues.TopLevel(store, handleContext);
         this.topics = new PresenceTopics(self, store, handleContext, settings.hideAfter(), System::nanoTime);
         this.stats = new ReplicationStats();
@@ -177,7 +179,7 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
             }
         });
         this.courier = new HandOverCourier(places, store, durablePrefixes, this::awaitDataSafe, threads);
-        this.membershipSubscription = membership.subscribe(event -> {
+        this.membershipSubscription = membership.subscribeInline(event -> {
             actor.tell(new ReplicatorActor.MembershipChanged(event));
             if (event instanceof MembershipEvent.Up && event.node().equals(self)) {
                 courier.onSelfUp();

@@ -1,8 +1,10 @@
 package dev.muster.membership;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Computes the membership events that lead from one state of a member to a later one. Live updates and the replay for
@@ -40,5 +42,21 @@ final class MemberTransitions {
             case LEAVING -> new MembershipEvent.Leaving(member.node());
             case DOWN -> new MembershipEvent.Downed(member.node());
         };
+    }
+
+    /**
+     * Returns the fewest of the events that leave a listener with the same view: the last of each kind for each member, and
+     * none for a member whose whole life they contain.
+     */
+    static List<MembershipEvent> condense(List<MembershipEvent> events) {
+        Set<MembershipEvent> latest = new LinkedHashSet<>();
+        for (MembershipEvent event : events) {
+            latest.remove(event);
+            latest.add(event);
+        }
+        return latest.stream()
+                .filter(event -> !(latest.contains(new MembershipEvent.Joined(event.node()))
+                        && latest.contains(new MembershipEvent.Removed(event.node()))))
+                .toList();
     }
 }

@@ -5,6 +5,8 @@ import dev.muster.membership.marker.Internal;
 import dev.muster.membership.resolver.DowningExtension;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
+import dev.muster.membership.threads.ApplicationCode;
+import dev.muster.membership.threads.ListenerQueue;
 import java.util.List;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -27,23 +29,26 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  * }</pre>
  *
  * <p>This class is thread safe. Reads of the members are wait-free and return the latest state that this node has
- * processed, so two consecutive reads may differ. Listeners passed to {@link #subscribe} are called one at a time on a
- * thread of the actor system and must not block.
+ * processed, so two consecutive reads may differ. Listeners passed to {@link #subscribe} run on threads of their
+ * own, so one that throws or blocks affects only itself.
  */
 public final class Membership implements AutoCloseable {
     private final MembershipView view;
     private final SwimExtension swim;
     private final DowningExtension downing;
+    private final ApplicationCode applicationCode;
     private final ActorRef<MembershipActor.Command> actor;
 
     private Membership(
             MembershipView view,
             SwimExtension swim,
             DowningExtension downing,
+            ApplicationCode applicationCode,
             ActorRef<MembershipActor.Command> actor) {
         this.view = view;
         this.swim = swim;
         this.downing = downing;
+        this.applicationCode = applicationCode;
         this.actor = actor;
     }
 
@@ -61,7 +66,8 @@ public final class Membership implements AutoCloseable {
                 MembershipActor.create(view, swim),
                 "muster-membership",
                 DispatcherSelector.fromConfig(SwimExtension.DISPATCHER));
-        return new Membership(view, swim, DowningExtension.get(Adapter.toClassic(system)), actor);
+        return new Membership(
+                view, swim, DowningExtension.get(Adapter.toClassic(system)), ApplicationCode.of(system), actor);
     }
 
     /**
@@ -101,12 +107,26 @@ public final class Membership implements AutoCloseable {
      * {@code Joined}, followed by {@code Up}, {@code Leaving} or {@code Downed}, and by {@code Unreachable},
      * {@code Suspected} and {@code LinkDown}, as far as they apply. It then receives every change.
      *
-     * <p>If the listener throws a {@link RuntimeException}, the exception is logged and the subscription continues.
+     * <p>Whatever the listener throws is logged, and the subscription continues. While the listener blocks, its events
+     * wait. Beyond 10,000 of them, only the latest event of each kind is kept for each member, and none for a member
+     * that has both joined and been removed in the meantime.
      *
-     * @param listener called with one event at a time on a thread of the actor system; must not block
+     * @param listener called with one event at a time, on a thread that it may block
      * @return a handle that cancels the subscription when closed
      */
     public Subscription subscribe(Consumer<MembershipEvent> listener) {
+        ListenerQueue<MembershipEvent> queue =
+                applicationCode.newListenerQueue("A membership listener", listener, MemberTransitions::condense);
+        Subscription subscription = subscribeInline(queue::add);
+        return () -> {
+            queue.close();
+            subscription.close();
+        };
+    }
+
+    /** Like {@link #subscribe}, for Muster's own listeners. They run in the actor that updates the members, and must not block. */
+    @Internal
+    public Subscription subscribeInline(Consumer<MembershipEvent> listener) {
         MembershipActor.Subscribe subscribe = new MembershipActor.Subscribe(listener);
         actor.tell(subscribe);
         return () -> actor.tell(new MembershipActor.Unsubscribe(subscribe));
@@ -139,8 +159,7 @@ public final class Membership implements AutoCloseable {
      * Subscribes to the future downing decisions of this node. Anything that the listener throws is logged, and the
      * subscription continues.
      *
-     * @param listener called with one decision at a time, in order, on {@code muster.swim.blocking-dispatcher}. It may
-     *     block, which delays only the other decision listeners
+     * @param listener called with one decision at a time, in order, on a thread that it may block
      * @return a handle that cancels the subscription when closed
      */
     @Internal

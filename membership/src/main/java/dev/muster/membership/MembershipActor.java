@@ -186,8 +186,7 @@ final class MembershipActor extends AbstractBehavior<MembershipActor.Command> {
         try {
             subscriber.listener.accept(event);
         } catch (RuntimeException failure) {
-            OneLineLogger.of(getContext())
-                    .error("A membership listener threw an exception while handling [{}]", event, failure);
+            OneLineLogger.of(getContext()).error("Failed to pass [{}] to a component of this node", event, failure);
         }
     }
 }

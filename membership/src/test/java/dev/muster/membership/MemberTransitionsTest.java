@@ -2,9 +2,11 @@ package dev.muster.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -33,6 +35,24 @@ class MemberTransitionsTest {
                 .collect(Collectors.joining(" "));
 
         assertThat(names).isEqualTo(events);
+    }
+
+    @Test
+    void condensing_keeps_the_last_event_of_each_kind() {
+        MembershipEvent unreachable = new MembershipEvent.Unreachable(NODE);
+        MembershipEvent reachable = new MembershipEvent.Reachable(NODE);
+        MembershipEvent removed = new MembershipEvent.Removed(NODE);
+
+        assertThat(MemberTransitions.condense(List.of(unreachable, reachable, unreachable, removed)))
+                .containsExactly(reachable, unreachable, removed);
+    }
+
+    @Test
+    void condensing_omits_a_member_that_has_come_and_gone() {
+        List<MembershipEvent> life = List.of(
+                new MembershipEvent.Joined(NODE), new MembershipEvent.Up(NODE), new MembershipEvent.Removed(NODE));
+
+        assertThat(MemberTransitions.condense(life)).isEmpty();
     }
 
     /** Parses a member status. A trailing {@code !}, as in {@code UP!}, marks the member as unreachable. */

@@ -93,7 +93,7 @@ record TestNodeFactory(
     /** Subscribes to membership events and pushes them to the test, starting with the current state. */
     private static Node pushMembershipEvents(Node node) {
         NodeId self = node.self().node();
-        node.membership().subscribe(event -> pushEvent(event, self, node));
+        node.membership().subscribeInline(event -> pushEvent(event, self, node));
         return node;
     }
 

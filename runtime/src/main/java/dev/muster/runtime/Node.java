@@ -481,8 +481,8 @@ public final class Node implements ReplicatedData, AutoCloseable {
      * }</pre>
      *
      * <p>The resources are closed when {@link #close} is called or the JVM shuts down, in reverse order of registration
-     * and on a dedicated thread. Together they have 20 seconds, after which the shutdown continues without them. An
-     * exception from one of them is logged. A resource that is registered after the shutdown has begun is closed by the
+     * and on a dedicated thread. Together they have 20 seconds, after which the remaining ones are closed concurrently and
+     * the shutdown continues. Whatever one of them throws is logged. A resource that is registered after the shutdown has begun is closed by the
      * calling thread.
      *
      * @param resource the resource to close; it must not close this node

@@ -55,7 +55,7 @@ class NodeStartTest {
         Node.Builder doomed = Node.named("doomed")
                 .web(
                         0,
-                        (node, routes) -> node.membership().subscribe(event -> {
+                        (node, routes) -> node.membership().subscribeInline(event -> {
                             if (event instanceof MembershipEvent.Up) {
                                 CompletionStage<?> unused = CoordinatedShutdown.get(node.system())
                                         .runAll(CoordinatedShutdown.clusterDowningReason());

@@ -90,7 +90,7 @@ class StartingJoinersTest {
     private void startUntilUp(String name, Node seed) {
         Node.Builder builder = shop(name).seeds(seed.self().node().address()).web(0, (node, routes) -> {
             joiners.add(node);
-            node.membership().subscribe(event -> {
+            node.membership().subscribeInline(event -> {
                 if (event instanceof MembershipEvent.Up) {
                     killed.join();
                 }

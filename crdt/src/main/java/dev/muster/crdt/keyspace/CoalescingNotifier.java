@@ -1,17 +1,15 @@
 package dev.muster.crdt.keyspace;
 
-import dev.muster.membership.log.OneLineLogger;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
-import org.slf4j.Logger;
 
 /**
  * Runs a subscriber's callback asynchronously and serially after each signal. Signals that arrive before the callback
- * starts are coalesced, so a slow subscriber does not build up a queue.
+ * starts are coalesced, so a slow subscriber does not build up a queue. What the callback throws
+ * reaches the executor, and later signals still cause calls.
  */
 public final class CoalescingNotifier implements Runnable {
-    private static final Logger LOG = OneLineLogger.of(CoalescingNotifier.class);
 
     private enum State {
         IDLE,
@@ -59,11 +57,7 @@ public final class CoalescingNotifier implements Runnable {
             if (!isClosed) {
                 callback.run();
             }
-        } catch (Exception failure) { // Kotlin code can throw checked exceptions without declaring them.
-            LOG.warn("A subscriber to replicated data threw an exception; it remains subscribed", failure);
-        } finally {
-            // This must also run after an Error, or the state would stay BUSY and no later signal would schedule a
-            // call.
+        } finally { // Otherwise the state would stay BUSY after a failure, and no later signal would schedule a call.
             afterInterval.execute(() -> {
                 if (!state.compareAndSet(State.BUSY, State.IDLE)) {
                     schedule();

@@ -124,7 +124,9 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
         this.store = new CrdtStore(
                 self.uid(), new HybridClock(SETTINGS.maxClockDrift().toMillis()), host::currentTimeMillis);
         this.handleContext = new HandleContext(
-                host::callBack, delay -> task -> host.schedule(delay, false, () -> host.callBack(task)), this);
+                task -> host.callBack(() -> runSubscriber(task)),
+                delay -> task -> host.schedule(delay, false, () -> host.callBack(task)),
+                this);
         this.topics = new PresenceTopics(self, store, handleContext, SETTINGS.hideAfter(), host::nanoTime);
         this.replicator = new Replicator(self, store, SETTINGS, new SplittableRandom(self.uid()));
         this.promises = new PendingPromises(host::callBack);
@@ -394,5 +396,14 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
     private void undo(ReplicatorActor.UndoTake undo) {
         Key key = undo.key();
         store.write(key.shard(), shard -> BoundedCounter.in(shard, key).returned(self.uid(), undo.amount()));
+    }
+
+    /** An {@link Error}, such as a failed assertion, ends the simulation. */
+    private static void runSubscriber(Runnable delivery) {
+        try {
+            delivery.run();
+        } catch (Exception failure) { // Kotlin code can throw checked exceptions without declaring them.
+            LOG.warn("A subscriber to replicated data threw an exception", failure);
+        }
     }
 }

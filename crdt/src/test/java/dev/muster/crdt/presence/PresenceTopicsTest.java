@@ -10,6 +10,8 @@ import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.replication.Handles;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.threads.ApplicationCode;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Tests two nodes whose stores the test synchronizes directly. */
 @Tag("extended")
 class PresenceTopicsTest {
+    private static final ApplicationCode CALLER = new ApplicationCode(NodeThreads.standalone("test"));
     private static final Duration HIDE_AFTER = Duration.ofSeconds(5);
 
     private static final Key ROOM = new Key("room", Key.Type.PRESENCE);
@@ -42,7 +45,12 @@ class PresenceTopicsTest {
         Node(long uid) {
             id = new NodeId("127.0.0.1", 2550 + (int) uid, uid);
             store = new CrdtStore(uid, new HybridClock(60_000), () -> 0);
-            topics = new PresenceTopics(id, store, Handles.handleContext(Runnable::run), HIDE_AFTER, () -> nanos[0]);
+            topics = new PresenceTopics(
+                    id,
+                    store,
+                    Handles.handleContext(task -> CALLER.run("A subscriber", task::run)),
+                    HIDE_AFTER,
+                    () -> nanos[0]);
             room = topics.topic("room");
         }
 

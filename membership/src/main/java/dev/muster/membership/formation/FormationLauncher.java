@@ -16,6 +16,7 @@ import dev.muster.membership.swim.SwimConfig;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.swim.SwimFailureDetector;
 import dev.muster.membership.swim.SwimOutput;
+import dev.muster.membership.threads.ApplicationCode;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.wire.ControlTransport;
 import java.security.SecureRandom;
@@ -61,7 +62,8 @@ public final class FormationLauncher {
                         SwimExtension.FAILURE_DETECTOR_KEY + " must be " + SwimFailureDetector.class.getName()
                                 + ", because cluster formation finds other nodes through the SWIM failure detector"));
         Executor blockingExecutor = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
-        FormationStatus status = new FormationStatus(blockingExecutor);
+        FormationStatus status = new FormationStatus(
+                ApplicationCode.of(system).newExecutor("muster-formation-callback", "A callback on cluster formation"));
         Duration maxLeaseDuration = store == null ? null : maxLeaseDuration(system);
         if (settings.source() instanceof ContactSource.Store && maxLeaseDuration == null) {
             throw new IllegalArgumentException("discovery through the store needs the cluster record, which only the "

@@ -8,10 +8,10 @@ import dev.muster.membership.downing.DecisionHistory;
 import dev.muster.membership.downing.ShardRegions;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.exit.NodeFileLocks;
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.ClusterRecordClient;
-import dev.muster.membership.swim.SwimExtension;
+import dev.muster.membership.threads.ApplicationCode;
+import dev.muster.membership.threads.ListenerQueue;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import java.time.Duration;
@@ -27,14 +27,12 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Exposes the lease state and the downing decisions of one actor system to other components, and forwards their reports
  * to {@link DowningActor}. Thread safe: only that actor writes the state, and any thread may read it.
  */
 public final class DowningExtension implements Extension {
-    private static final Logger LOG = OneLineLogger.of(DowningExtension.class);
     private static final PerSystemExtensionId<DowningExtension> ID = new PerSystemExtensionId<>(DowningExtension::new);
 
     private final NodeThreads threads;
@@ -52,15 +50,15 @@ public final class DowningExtension implements Extension {
     private volatile Set<NodeId> leaselessPeers = Set.of();
     private final CompletableFuture<Void> firstLease = new CompletableFuture<>();
     private final DecisionHistory decisions = new DecisionHistory();
-    private final List<Consumer<Decision>> listeners = new CopyOnWriteArrayList<>();
-    /** Completes when the listeners have been notified of all decisions so far. */
-    private CompletableFuture<Void> lastNotification = CompletableFuture.completedFuture(null);
+    private final List<ListenerQueue<Decision>> listeners = new CopyOnWriteArrayList<>();
+    private final ApplicationCode applicationCode;
 
     private volatile @Nullable ActorRef actor;
 
     DowningExtension(ExtendedActorSystem system) {
         this.threads = NodeThreads.of(system);
-        this.callbackExecutor = system.dispatchers().lookup(SwimExtension.BLOCKING_DISPATCHER);
+        this.applicationCode = ApplicationCode.of(system);
+        this.callbackExecutor = applicationCode.newExecutor("muster-lease-callback", "A callback on the node lease");
         Config config = system.settings().config();
         this.fileLocks = NodeFileLocks.of(config);
         this.regions = ShardRegions.of(system);
@@ -175,30 +173,19 @@ public final class DowningExtension implements Extension {
 
     /** Registers {@code listener} for all future decisions. It is called in order, on a thread that it may block. */
     public Subscription addDecisionListener(Consumer<Decision> listener) {
-        listeners.add(listener);
-        return () -> listeners.remove(listener);
+        ListenerQueue<Decision> queue =
+                applicationCode.newListenerQueue("A downing listener", listener, ListenerQueue::newerHalf);
+        listeners.add(queue);
+        return () -> {
+            queue.close();
+            listeners.remove(queue);
+        };
     }
 
-    /**
-     * Stores the decision and notifies the listeners asynchronously. Listeners are user code, so a slow or failing one
-     * must delay nothing but the other listeners.
-     */
+    /** Stores the decision and notifies the listeners asynchronously. */
     void publishDecision(Decision decision) {
         decisions.add(decision);
-        List<Consumer<Decision>> current = List.copyOf(listeners);
-        lastNotification = lastNotification.thenRunAsync(
-                () -> current.stream()
-                        .filter(listeners::contains)
-                        .forEach(listener -> notifyListener(listener, decision)),
-                callbackExecutor);
-    }
-
-    private static void notifyListener(Consumer<Decision> listener, Decision decision) {
-        try {
-            listener.accept(decision);
-        } catch (RuntimeException | Error thrown) {
-            LOG.error("A downing listener failed while handling the decision to down [{}]", decision.victims(), thrown);
-        }
+        listeners.forEach(queue -> queue.add(decision));
     }
 
     void setActor(ActorRef downingActor) {

@@ -6,7 +6,6 @@ import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionLogFormat;
 import dev.muster.membership.lease.MusterDowning;
 import dev.muster.membership.swim.PlainNodes;
-import dev.muster.membership.swim.SwimExtension;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -34,7 +33,7 @@ class DowningExtensionTest {
     }
 
     @Test
-    void slow_or_failing_listeners_still_receive_all_decisions_in_order() {
+    void a_blocked_listener_does_not_delay_the_decisions_of_another() {
         List<Decision> heard = new CopyOnWriteArrayList<>();
         downing.addDecisionListener(decision -> {
             awaitRelease();
@@ -46,8 +45,7 @@ class DowningExtensionTest {
         downing.publishDecision(decision("c"));
 
         assertThat(downing.decisions()).hasSize(2);
-        assertThat(heard).isEmpty();
-        released.countDown();
+
         Awaitility.await()
                 .atMost(1, TimeUnit.MINUTES)
                 .untilAsserted(() -> assertThat(heard).containsExactly(decision("b"), decision("c")));
@@ -100,7 +98,7 @@ class DowningExtensionTest {
                         .succeedsWithin(1, TimeUnit.MINUTES)
                         .extracting(Thread::getName)
                         .asString()
-                        .contains(SwimExtension.BLOCKING_DISPATCHER));
+                        .startsWith("muster-lease-callback"));
     }
 
     /** Starts a node that requires a lease and returns its extension. */

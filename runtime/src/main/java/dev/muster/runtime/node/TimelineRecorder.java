@@ -4,6 +4,7 @@ import dev.muster.membership.Membership;
 import dev.muster.membership.MembershipEvent;
 import dev.muster.membership.downing.Decision;
 import dev.muster.membership.downing.DecisionReview;
+import dev.muster.membership.threads.ApplicationCode;
 import dev.muster.runtime.shutdown.ResourceStack;
 import dev.muster.runtime.timeline.Timeline;
 import dev.muster.sharding.Sharding;
@@ -26,17 +27,18 @@ public final class TimelineRecorder {
     private static final Duration SHARD_WATCH_INTERVAL = Duration.ofSeconds(1);
 
     private final Sharding sharding;
-    private final Timeline timeline = new Timeline(Clock.systemUTC());
+    private final Timeline timeline;
     private final Map<Decision.Ground, Long> decisionCountsByGround = new ConcurrentHashMap<>();
     private volatile SortedMap<String, Integer> localShards = Collections.emptySortedMap();
 
-    public TimelineRecorder(Sharding sharding) {
+    public TimelineRecorder(Sharding sharding, ApplicationCode applicationCode) {
+        this.timeline = new Timeline(Clock.systemUTC(), applicationCode);
         this.sharding = sharding;
     }
 
     /** Starts recording, until {@code resources} is closed. */
     public void start(ActorSystem<?> system, Membership membership, ResourceStack resources) {
-        resources.add(membership.subscribe(event -> timeline.record("member", describe(event))));
+        resources.add(membership.subscribeInline(event -> timeline.record("member", describe(event))));
         resources.add(membership.onDecision(decision -> {
             decisionCountsByGround.merge(decision.ground(), 1L, Long::sum);
             timeline.record("downing", DecisionReview.of(decision).summary());

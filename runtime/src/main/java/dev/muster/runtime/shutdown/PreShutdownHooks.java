@@ -1,8 +1,14 @@
 package dev.muster.runtime.shutdown;
 
+import dev.muster.membership.threads.ApplicationCode;
 import dev.muster.membership.threads.NodeThreads;
+import dev.muster.membership.threads.ScheduledTask;
 import java.time.Duration;
+import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -19,13 +25,19 @@ public final class PreShutdownHooks {
     /** The time limit for all hooks together. */
     public static final Duration TIMEOUT = Duration.ofSeconds(20);
 
+    private static final String SUBJECT = "A resource that is closed before the node leaves";
+
     private final NodeThreads threads;
-    private final ResourceStack hooks = new ResourceStack();
+    private final ApplicationCode applicationCode;
+    private final Duration timeout;
+    private final Deque<AutoCloseable> hooks = new ConcurrentLinkedDeque<>();
     private final AtomicBoolean isClosing = new AtomicBoolean();
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
 
-    private PreShutdownHooks(NodeThreads threads) {
+    PreShutdownHooks(NodeThreads threads, ApplicationCode applicationCode, Duration timeout) {
         this.threads = threads;
+        this.applicationCode = applicationCode;
+        this.timeout = timeout;
     }
 
     /**
@@ -33,7 +45,7 @@ public final class PreShutdownHooks {
      * node cannot serve requests, so its shutdown skips them.
      */
     static PreShutdownHooks install(ActorSystem<?> system) {
-        PreShutdownHooks instance = new PreShutdownHooks(NodeThreads.of(system));
+        PreShutdownHooks instance = new PreShutdownHooks(NodeThreads.of(system), ApplicationCode.of(system), TIMEOUT);
         CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
         shutdown.addTask(
                 CoordinatedShutdown.PhaseServiceUnbind(),
@@ -48,9 +60,9 @@ public final class PreShutdownHooks {
 
     /** Registers a hook. If closing has already begun, the hook is closed on the calling thread. */
     void add(AutoCloseable hook) {
-        hooks.add(hook);
-        if (isClosing()) {
-            hooks.close();
+        hooks.push(hook);
+        if (isClosing() && hooks.removeFirstOccurrence(hook)) {
+            applicationCode.run(SUBJECT, hook::close);
         }
     }
 
@@ -60,17 +72,31 @@ public final class PreShutdownHooks {
 
     /**
      * Closes the hooks on a dedicated thread, because they may block. The result completes when all are closed or
-     * {@link #TIMEOUT} has passed.
+     * {@link #TIMEOUT} has passed. Those that a blocked hook has held up are then closed concurrently.
      */
     CompletableFuture<Done> close() {
         if (isClosing.compareAndSet(false, true)) {
             threads.newThread("muster-callers", this::closeAll).start();
+            ScheduledTask deadline = threads.schedule(timeout, Runnable::run, this::stopWaiting);
+            Future<?> unused = closed.thenRun(deadline::cancel);
         }
-        return threads.completeOnTimeout(closed, Done.done(), TIMEOUT);
+        return closed;
+    }
+
+    private void stopWaiting() {
+        Executor executor = applicationCode.newExecutor("muster-callers", SUBJECT);
+        for (AutoCloseable next = hooks.poll(); next != null; next = hooks.poll()) {
+            AutoCloseable hook = next;
+            executor.execute(() -> applicationCode.run(SUBJECT, hook::close));
+        }
+        closed.complete(Done.done());
     }
 
     private void closeAll() {
-        hooks.close();
+        for (AutoCloseable hook = hooks.poll(); hook != null; hook = hooks.poll()) {
+            applicationCode.run(SUBJECT, hook::close);
+            Thread.interrupted(); // A hook may have left the flag set.
+        }
         closed.complete(Done.done());
     }
 }

@@ -16,6 +16,7 @@ import dev.muster.membership.Subscription;
 import dev.muster.membership.downing.ShardRegions;
 import dev.muster.membership.formation.FormationLauncher;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.ApplicationCode;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.health.StoreFault;
 import dev.muster.persistence.health.StoreHealth;
@@ -301,7 +302,7 @@ public final class NodeStartup {
         StoreEventHistory.of(system).setStore(() -> StoreReaders.openView(system));
         this.releaseManager = new ReleaseManager(system.classicSystem(), plan.protocolHash());
 
-        TimelineRecorder recorder = new TimelineRecorder(sharding);
+        TimelineRecorder recorder = new TimelineRecorder(sharding, ApplicationCode.of(system));
         recorder.start(system, membership, resources);
         resources.add(RefusalWarnings.start(system));
         NodeShutdown shutdown = new NodeShutdown(system, resources);
@@ -314,7 +315,7 @@ public final class NodeStartup {
                 sharding,
                 plan.types().all(),
                 plan.needsJournal(),
-                new Readiness(),
+                new Readiness(ApplicationCode.of(system)),
                 recorder.timeline());
         NodeHooks hooks = new NodeHooks(shutdown::closeFirst, resources::add);
         if (plan.settings().web().port() < 0
@@ -470,7 +471,7 @@ public final class NodeStartup {
         OtherMembers otherMembers = new OtherMembers(system.classicSystem(), plan.protocolHash());
         ReleaseAdmission admission = new ReleaseAdmission(
                 system.classicSystem(), otherMembers, () -> StoreReaders.openView(system), checks::deletesEvents);
-        Subscription subscription = membership.subscribe(listener);
+        Subscription subscription = membership.subscribeInline(listener);
         try {
             ReleaseContract stored = awaitContract(releaseManager.readContract());
             admission.requireReadableStore(stored);

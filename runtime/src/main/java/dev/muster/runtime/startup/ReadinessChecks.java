@@ -34,8 +34,8 @@ final class ReadinessChecks {
     static void register(NodeServices node, NodeShutdown shutdown, CompletableFuture<Void> caughtUp) {
         Readiness readiness = node.readiness();
         ActorSystem<?> system = node.system();
-        readiness.require("member-up", () -> checkMemberUp(system, node.membership()));
-        readiness.require(
+        readiness.requireInline("member-up", () -> checkMemberUp(system, node.membership()));
+        readiness.requireInline(
                 "lease",
                 () -> node.lease().isValid()
                         ? Optional.empty()
@@ -43,22 +43,22 @@ final class ReadinessChecks {
                                 caughtUp.isDone()
                                         ? "this node has no lease, because too few members can reach it in time"
                                         : "this node has no lease, because it is still starting"));
-        readiness.require(
+        readiness.requireInline(
                 "entities",
                 () -> node.sharding().isReady()
                         ? Optional.empty()
                         : Optional.of("this node has not been registered as a host of entities yet"));
-        readiness.require("entity-threads", EntityThreads.of(system)::saturationReason);
-        readiness.require(
+        readiness.requireInline("entity-threads", EntityThreads.of(system)::saturationReason);
+        readiness.requireInline(
                 "replicated-data",
                 () -> caughtUp.isDone()
                         ? Optional.empty()
                         : Optional.of("this node has not yet received all replicated data from the other members"));
         if (node.hasStore()) {
-            readiness.require("journal-writable", () -> checkJournalWritable(system));
+            readiness.requireInline("journal-writable", () -> checkJournalWritable(system));
         }
 
-        readiness.require(
+        readiness.requireInline(
                 "staying", () -> shutdown.hasBegun() ? Optional.of("this node is shutting down") : Optional.empty());
         // Placement already follows the conditions above. Those of views and of the application are added later.
         readiness.onCheckAdded(passes -> {

@@ -3,6 +3,8 @@ package dev.muster.runtime.timeline;
 import dev.muster.membership.Subscription;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.marker.Internal;
+import dev.muster.membership.threads.ApplicationCode;
+import dev.muster.membership.threads.ListenerQueue;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -21,24 +23,25 @@ public final class Timeline {
     public static final int CAPACITY = 1024;
 
     private final Clock clock;
+    private final ApplicationCode applicationCode;
 
     @GuardedBy("this")
     private final ArrayDeque<Event> ring = new ArrayDeque<>(CAPACITY);
 
-    private final CopyOnWriteArrayList<Consumer<Event>> listeners = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<ListenerQueue<Event>> listeners = new CopyOnWriteArrayList<>();
 
     @GuardedBy("this")
     private long lastSequence;
 
     /** Creates an empty timeline that takes its timestamps from {@code clock}. */
     @Internal
-    public Timeline(Clock clock) {
+    public Timeline(Clock clock, ApplicationCode applicationCode) {
         this.clock = clock;
+        this.applicationCode = applicationCode;
     }
 
     /**
-     * Appends an event and passes it to all subscribers on the calling thread. Subscribers see events in sequence
-     * order.
+     * Appends an event and queues it for all subscribers, which see events in sequence order.
      *
      * @param kind a short lower-case category to filter by
      * @param text a human-readable description on one line
@@ -52,7 +55,7 @@ public final class Timeline {
             ring.removeFirst();
         }
         ring.addLast(event);
-        listeners.forEach(listener -> listener.accept(event));
+        listeners.forEach(queue -> queue.add(event));
         return event;
     }
 
@@ -65,14 +68,19 @@ public final class Timeline {
     }
 
     /**
-     * Subscribes to future events.
+     * Subscribes to future events. Whatever the listener throws is logged, and the subscription continues. A listener
+     * that is 10,000 events behind skips the older half of them.
      *
-     * @param listener called on the recording thread while the timeline is locked; it must return quickly and must not
-     *     throw
+     * @param listener called with one event at a time, on a thread that it may block
      * @return a subscription to close in order to unsubscribe
      */
     public Subscription subscribe(Consumer<Event> listener) {
-        listeners.add(listener);
-        return () -> listeners.remove(listener);
+        ListenerQueue<Event> queue =
+                applicationCode.newListenerQueue("A timeline subscriber", listener, ListenerQueue::newerHalf);
+        listeners.add(queue);
+        return () -> {
+            queue.close();
+            listeners.remove(queue);
+        };
     }
 }

@@ -136,7 +136,7 @@ public final class NodeViews implements AutoCloseable {
         ViewHost running = host;
         ViewJanitor janitor = new ViewJanitor(running.store(), running.changeLog(), owner);
         Runnable deleteOutdated = () -> deleteOutdated(running, janitor, hostedTypes, 1);
-        removals = membership.subscribe(event -> {
+        removals = membership.subscribeInline(event -> {
             if (event instanceof MembershipEvent.Removed) {
                 running.schedule(REMOVAL_DELAY, deleteOutdated);
             }

@@ -50,7 +50,7 @@ public final class ViewFeature implements NodeFeature {
                 .add(() -> views.start(
                         node.membership(), node.sharding().localShards().keySet()));
         if (!views.isEmpty()) {
-            node.readiness().require("views", views::whyNotReady);
+            node.readiness().requireInline("views", views::whyNotReady);
         }
         hooks.metrics().add(metrics -> addMetrics(metrics, views.reports()));
 

@@ -2,15 +2,23 @@ package dev.muster.runtime.timeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.threads.ApplicationCode;
+import dev.muster.membership.threads.NodeThreads;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class TimelineTest {
-    private final Timeline timeline = new Timeline(Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
+    @AutoClose
+    private final NodeThreads threads = NodeThreads.standalone("test");
+
+    private final Timeline timeline =
+            new Timeline(Clock.fixed(Instant.EPOCH, ZoneOffset.UTC), new ApplicationCode(threads));
 
     @Test
     void since_returns_the_events_after_a_sequence_number() {
@@ -37,10 +45,11 @@ class TimelineTest {
 
     @Test
     void a_subscriber_receives_events_until_it_unsubscribes() {
-        List<Event> heard = new ArrayList<>();
+        List<Event> heard = new CopyOnWriteArrayList<>();
         try (var subscription = timeline.subscribe(heard::add)) {
             timeline.record("test", "one");
             assertThat(subscription).isNotNull();
+            Awaitility.await().until(() -> !heard.isEmpty());
         }
 
         timeline.record("test", "two");

@@ -34,7 +34,7 @@ public final class ObservedActivity {
     private static Tracer.@Nullable Span startSpanSafely(Observers observers, Supplier<Tracer.@Nullable Span> span) {
         try {
             return span.get();
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             observers.onObserverFailure(e);
             return null;
         }
@@ -49,7 +49,12 @@ public final class ObservedActivity {
     }
 
     String traceContext() {
-        return span == null ? TraceContext.NONE : span.traceContext();
+        try {
+            return span == null ? TraceContext.NONE : span.traceContext();
+        } catch (Throwable e) {
+            observers.onObserverFailure(e);
+            return TraceContext.NONE;
+        }
     }
 
     /** Starts a child activity for a write to the store. */
@@ -91,7 +96,7 @@ public final class ObservedActivity {
         Runnable exitScope = () -> {};
         try {
             exitScope = enterScope.apply(span);
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             observers.onObserverFailure(e);
         }
         try {
@@ -123,7 +128,7 @@ public final class ObservedActivity {
     private void runIgnoringFailure(Runnable observerCall) {
         try {
             observerCall.run();
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             observers.onObserverFailure(e);
         }
     }

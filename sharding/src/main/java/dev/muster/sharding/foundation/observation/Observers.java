@@ -1,32 +1,32 @@
 package dev.muster.sharding.foundation.observation;
 
-import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.threads.ApplicationCode;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A Pekko extension that holds the metric recorders and the tracer that observe a node's entities. They can be added
  * and removed at any time, and nothing is measured while there are none. Thread safe.
  */
 public final class Observers implements Extension {
-    private static final Logger LOG = OneLineLogger.of(Observers.class);
     private static final PerSystemExtensionId<Observers> ID = new PerSystemExtensionId<>(system -> {
         EntityMdc.hookIntoLogback();
-        return new Observers(EntityMdc.readLoggedKeys(system.settings().config()));
+        return new Observers(
+                EntityMdc.readLoggedKeys(system.settings().config()),
+                thrown -> ApplicationCode.of(system).logFailure("A metric recorder or tracer", thrown));
     });
 
     private final Map<String, EntityTypeObserver> observersByType = new ConcurrentHashMap<>();
     private final List<StepRecorder> recorders = new CopyOnWriteArrayList<>();
-    private final AtomicBoolean hasLoggedFailure = new AtomicBoolean();
+    private final Consumer<Throwable> onFailure;
     private final List<String> loggedContextKeys;
     private volatile boolean isTiming;
     private volatile @Nullable Tracer tracer;
@@ -34,7 +34,8 @@ public final class Observers implements Extension {
     @GuardedBy("this")
     private long lastTickNanos = System.nanoTime();
 
-    Observers(List<String> loggedContextKeys) {
+    Observers(List<String> loggedContextKeys, Consumer<Throwable> onFailure) {
+        this.onFailure = onFailure;
         this.loggedContextKeys = loggedContextKeys;
     }
 
@@ -87,7 +88,7 @@ public final class Observers implements Extension {
         }
         try {
             return currentTracer.captureParent(TraceContext.fromCallerHeaders(traceparent, tracestate));
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             onObserverFailure(e);
             return null;
         }
@@ -114,7 +115,12 @@ public final class Observers implements Extension {
      */
     boolean isInTrace() {
         Tracer currentTracer = tracer;
-        return currentTracer != null && currentTracer.isInTrace();
+        try {
+            return currentTracer != null && currentTracer.isInTrace();
+        } catch (Throwable e) {
+            onObserverFailure(e);
+            return false;
+        }
     }
 
     @Nullable
@@ -126,19 +132,14 @@ public final class Observers implements Extension {
         for (StepRecorder recorder : recorders) {
             try {
                 recorder.record(step, result, durationNanos, bytes, sampleWeight);
-            } catch (RuntimeException e) {
+            } catch (Throwable e) {
                 onObserverFailure(e);
             }
         }
     }
 
-    /**
-     * Logs the first exception from a recorder or tracer and ignores later ones, so that an observer never fails a
-     * request.
-     */
-    void onObserverFailure(RuntimeException e) {
-        if (hasLoggedFailure.compareAndSet(false, true)) {
-            LOG.warn("Failed to record a metric or a trace span; further failures will not be logged", e);
-        }
+    /** Logs what a recorder or tracer has thrown, which must never fail a request. */
+    void onObserverFailure(Throwable thrown) {
+        onFailure.accept(thrown);
     }
 }

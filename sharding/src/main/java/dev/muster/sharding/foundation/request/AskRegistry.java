@@ -2,6 +2,7 @@ package dev.muster.sharding.foundation.request;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.threads.ApplicationCode;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.membership.threads.ShutdownProgress;
 import dev.muster.sharding.NotOwner;
@@ -24,14 +25,19 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.actor.Scheduler;
+import org.apache.pekko.dispatch.ExecutionContexts;
 import org.jspecify.annotations.Nullable;
 import scala.concurrent.ExecutionContextExecutor;
 
@@ -52,6 +58,7 @@ public final class AskRegistry implements Extension {
 
     private static final PerSystemExtensionId<AskRegistry> ID = new PerSystemExtensionId<>(AskRegistry::start);
     private static final String NODE_STOPPED = "This node has stopped; nothing was done";
+    private static final Duration MAX_WAIT_FOR_CALLBACKS = Duration.ofSeconds(1);
     private static final Duration SWEEP_PERIOD = Duration.ofMillis(20);
 
     /** The longest time that a completed ask, and thus its reply, stays referenced. */
@@ -136,14 +143,16 @@ public final class AskRegistry implements Extension {
     }
 
     private static AskRegistry start(ExtendedActorSystem system) {
-        ExecutionContextExecutor executor = system.dispatchers().lookup("muster.sharding.expiry-dispatcher");
+        ExecutionContextExecutor sweeper = system.dispatchers().lookup("muster.sharding.expiry-dispatcher");
+        Executor callbacks =
+                ApplicationCode.of(system).newExecutor("muster-ask-callback", "The retry or timeout of an ask");
         AskRegistry asks = new AskRegistry(
                 system,
-                executor,
+                ExecutionContexts.fromExecutor(callbacks),
                 EntityThreads.of(system),
                 ProtocolRegistry.of(system),
                 MemoryBudget.of(system),
-                OnDemandTimer.delayed(system.scheduler(), SWEEP_PERIOD, executor));
+                OnDemandTimer.delayed(system.scheduler(), SWEEP_PERIOD, sweeper));
         system.registerOnTermination(asks::expireAll);
         // A blocked handler can keep the system from terminating, and the asks must fail even then.
         CompletableFuture<Void> unused = ShutdownProgress.whenStopped(system).thenRun(asks::expireAll);
@@ -427,8 +436,20 @@ public final class AskRegistry implements Extension {
             remaining = longRunning;
             longRunning = new ArrayList<>();
         }
-        remaining.forEach(PendingAsk::expire);
-        abortActions.keySet().forEach(this::abort);
+        expireOnOtherThreads(remaining.stream().<Runnable>map(ask -> ask::expire));
+        expireOnOtherThreads(abortActions.keySet().stream().map(task -> () -> abort(task)));
+    }
+
+    /** The wait is limited, because a callback that blocks must not keep the node from stopping. */
+    private void expireOnOtherThreads(Stream<Runnable> expiries) {
+        CompletableFuture<?>[] started = expiries.map(expiry -> CompletableFuture.runAsync(expiry, executor))
+                .toArray(CompletableFuture[]::new);
+        try {
+            CompletableFuture.allOf(started).get(MAX_WAIT_FOR_CALLBACKS.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException unfinished) { // The other asks fail all the same.
+        }
     }
 
     private static void expire(PendingAsk<?> ask, LongAdder counter) {

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class AskLatenciesTest {
-    private final Observers observers = new Observers(List.of());
+    private final Observers observers = new Observers(List.of(), thrown -> {});
     private final AskLatencies latencies = new AskLatencies(observers);
 
     @Test
