@@ -297,6 +297,8 @@ class ApplicationCodeTest {
                 .data(data)
                 .shards(4)
                 .coordination()
+                // A stop waits this long for the leader that never returns.
+                .settings(Map.of("pekko.coordinated-shutdown.phases.service-stop.timeout", "1 s"))
                 .entity(Tally.class, Tally::new);
         Stream.concat(Stream.of(HEALTHY), Arrays.stream(Behavior.values()).map(Behavior::key))
                 .forEach(key -> builder.view(View.ofEvents(key, Tally.class, Row.class, (id, count) -> {

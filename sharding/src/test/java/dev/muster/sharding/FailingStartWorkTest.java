@@ -79,10 +79,10 @@ class FailingStartWorkTest {
     }
 
     static final class Broken extends Entity<Broken> {
-        record Ping() implements Request<Broken, Void> {}
+        record Open() implements Request<Broken, Void> {}
 
         Broken() {
-            on(Ping.class, ping -> done());
+            on(Open.class, open -> done());
         }
 
         @Override
@@ -142,7 +142,7 @@ class FailingStartWorkTest {
         try (log) {
             IntStream.range(0, 500)
                     .mapToObj(id -> sharding.entity(Broken.class, "b" + id)
-                            .ask(new Broken.Ping())
+                            .ask(new Broken.Open())
                             .handle((reply, failure) -> failure)
                             .toCompletableFuture())
                     .toList()
