@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.WorkflowStatus.Phase;
+import dev.muster.sharding.limit.RateLimiter;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -222,6 +223,24 @@ class RateLimitsTest {
 
         assertThat(calls).extracting(Call::order).containsAll(orders(40));
         assertWithin(FIVE_A_SECOND);
+    }
+
+    @Test
+    void a_short_queue_is_woken_after_a_move() {
+        run(step -> step.limit(FIVE_A_SECOND));
+        start(50);
+        app.advance(Duration.ofSeconds(2));
+
+        app.cluster().runningNodes().stream()
+                .flatMap(node -> node.findActivation(RateLimiter.TYPE_NAME, "provider").stream())
+                .findFirst()
+                .orElseThrow()
+                .requestPassivation();
+        app.advance(Duration.ofMillis(100));
+        ask("later", Payment.start(new Plan("later")));
+        app.settle();
+
+        assertThat(calls).extracting(Call::order).hasSize(51).endsWith("later");
     }
 
     @Test

@@ -70,7 +70,7 @@ public final class Cell<T> {
      * @param newValue the value to store; must not be null
      */
     public void set(T newValue) {
-        writeIf(current -> true, newValue);
+        writeIf(null, newValue);
     }
 
     /**
@@ -109,7 +109,7 @@ public final class Cell<T> {
         return left.equals(right) || codec.haveSameEncoding(left, right);
     }
 
-    private boolean writeIf(Predicate<CellState.Content> condition, T newValue) {
+    private boolean writeIf(@Nullable Predicate<CellState.Content> condition, T newValue) {
         byte[] bytes = codec.encodeShared(Objects.requireNonNull(newValue, "the value of a cell must not be null"));
         if (bytes.length > MAX_VALUE_BYTES) {
             throw new UnserializableMessage(
@@ -118,10 +118,10 @@ public final class Cell<T> {
         RetryingCall retryingCall = new RetryingCall();
         while (!retryingCall.isPastDeadline()) {
             CellState.Content current = retryingCall.read();
-            if (!condition.test(current)) {
+            if (condition != null && !condition.test(current)) {
                 return false;
             }
-            if (retryingCall.tryWrite(new CellState.Content(current.version() + 1, codec.typeName(), bytes))) {
+            if (retryingCall.tryWrite(current.version() + 1, bytes, condition == null)) {
                 return true;
             }
         }
@@ -138,6 +138,8 @@ public final class Cell<T> {
     /** Sends and retries the requests of one public method call, which share a deadline. */
     private final class RetryingCall {
         private final long deadlineNanos = host.platform().nanoTime() + Coordination.DEFAULT_TIMEOUT.toNanos();
+        private final long writeId = host.platform().random().nextLong();
+
         /** The last failure that left it unknown whether the current request was executed. */
         private @Nullable RuntimeException ambiguousFailure;
 
@@ -149,7 +151,9 @@ public final class Cell<T> {
             if (host.isTerminated()) {
                 throw new IllegalStateException("this node has stopped");
             }
+            ambiguousFailure = null;
             CellState.Content current = askWithRetry(new CellEntity.Read());
+            ambiguousFailure = null;
             if (current.version() > 0 && !current.type().equals(codec.typeName())) {
                 throw new IllegalStateException(
                         Cell.this + " holds a " + current.type() + ", not a " + codec.typeName());
@@ -157,17 +161,23 @@ public final class Cell<T> {
             return current;
         }
 
-        boolean tryWrite(CellState.Content newValue) {
-            CellState.WriteResult result =
-                    askWithRetry(new CellEntity.Write(host.platform().random().nextLong(), newValue));
+        /** An owner of 439c92586 refuses an unconditional write, which is then repeated as a conditional one. */
+        boolean tryWrite(long version, byte[] bytes, boolean isUnconditional) {
+            CellState.WriteResult result = write(isUnconditional ? -version : version, bytes);
+            if (isUnconditional && result != CellState.WriteResult.WRITTEN) {
+                result = write(version, bytes);
+            }
             if (result == CellState.WriteResult.FORGOTTEN && ambiguousFailure != null) {
                 throw ambiguousFailure;
             }
             return result == CellState.WriteResult.WRITTEN;
         }
 
+        private CellState.WriteResult write(long version, byte[] bytes) {
+            return askWithRetry(new CellEntity.Write(writeId, new CellState.Content(version, codec.typeName(), bytes)));
+        }
+
         private <R> R askWithRetry(Request<CellEntity, R> request) {
-            ambiguousFailure = null;
             while (!BlockingWaits.isInterrupted()) {
                 try {
                     return entity.ask(request, Coordination.ATTEMPT_TIMEOUT)

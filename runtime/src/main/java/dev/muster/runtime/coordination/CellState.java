@@ -8,7 +8,8 @@ import java.util.List;
 /**
  * The stored state of a cell, with its compare-and-set logic. Each write specifies the version that it creates, so it
  * cannot be applied twice. The ids of the most recent writes are kept, so that a caller whose reply was lost can retry
- * and get the original result.
+ * and get the original result. An unconditional write negates that version. It may create any later one too, for as long as
+ * all writes in between are remembered.
  *
  * @param writers the random ids of the most recent writes, oldest first
  */
@@ -43,23 +44,31 @@ record CellState(Content content, List<Long> writers) {
     }
 
     /**
-     * Returns the state with the new content if its version directly follows the current one, and otherwise this state
+     * Returns the state with the new content if its version directly follows the current one or is negative, and otherwise this state
      * unchanged.
      */
     CellState applyWrite(long writeId, Content newContent) {
-        if (newContent.version() != content.version() + 1) {
+        if (writers.contains(writeId) || !accepts(newContent)) {
             return this;
         }
         List<Long> recentWriteIds =
                 new ArrayList<>(writers.subList(writers.size() < MAX_REMEMBERED_WRITES ? 0 : 1, writers.size()));
         recentWriteIds.add(writeId);
-        return new CellState(newContent, recentWriteIds);
+        return new CellState(new Content(content.version() + 1, newContent.type(), newContent.bytes()), recentWriteIds);
+    }
+
+    private boolean accepts(Content newContent) {
+        if (newContent.version() > 0) {
+            return newContent.version() == content.version() + 1;
+        }
+        return content.version() + newContent.version() < writers.size()
+                && (content.version() == 0 || content.type().equals(newContent.type()));
     }
 
     WriteResult resultOfWrite(long writeId, long version) {
         if (writers.contains(writeId)) {
             return WriteResult.WRITTEN;
         }
-        return content.version() - version < writers.size() ? WriteResult.CONFLICT : WriteResult.FORGOTTEN;
+        return content.version() - Math.abs(version) < writers.size() ? WriteResult.CONFLICT : WriteResult.FORGOTTEN;
     }
 }

@@ -38,6 +38,9 @@ public final class Coordination {
     @GuardedBy("this")
     private final Map<String, Leadership> leaderships = new HashMap<>();
 
+    @GuardedBy("this")
+    private boolean hasResigned;
+
     /**
      * The part of coordination that exists before the node starts, because the node needs the entity types at startup.
      */
@@ -56,8 +59,13 @@ public final class Coordination {
          */
         public Coordination attach(ActorSystem<?> system, Sharding sharding) {
             Coordination attached = attach(new ClusterCoordinationHost(system, sharding, membership));
-            CoordinatedShutdown.get(system)
-                    .addTask(CoordinatedShutdown.PhaseServiceStop(), "muster-coordination", attached::stop);
+            CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+            shutdown.addTask(CoordinatedShutdown.PhaseServiceStop(), "muster-leaderships", attached::resign);
+            // Entities can use locks until the last one has passivated.
+            shutdown.addTask(CoordinatedShutdown.PhaseClusterLeave(), "muster-locks", () -> {
+                attached.stop();
+                return CompletableFuture.completedFuture(Done.done());
+            });
             // Covers a coordinated shutdown that was aborted.
             system.classicSystem().registerOnTermination((Runnable) attached::stop);
             return attached;
@@ -92,7 +100,9 @@ public final class Coordination {
     public synchronized Leadership lead(String name, Leadership.Subject subject) {
         String id = LockKind.LEADER.toEntityId(name);
         Objects.requireNonNull(subject, "the subject must not be null");
-        client.requireRunning();
+        if (hasResigned) {
+            throw new IllegalStateException("this node is stopping or has stopped");
+        }
         leaderships.values().removeIf(Leadership::isFinished);
         if (leaderships.containsKey(name)) {
             throw new IllegalStateException(
@@ -108,15 +118,17 @@ public final class Coordination {
         return leadership;
     }
 
-    /**
-     * Resigns from all elections and cancels waiting claims. This runs while the node is still a member, so that a
-     * leader's work can use entities while it closes.
-     */
-    private synchronized CompletionStage<Done> stop() {
+    /** Resigns from all elections. This runs while the node is still a member, so that a leader's work can use entities while it closes. */
+    private synchronized CompletionStage<Done> resign() {
+        hasResigned = true;
         CompletableFuture<?>[] resignations =
                 leaderships.values().stream().map(Leadership::resign).toArray(CompletableFuture<?>[]::new);
-        client.stop();
         return CompletableFuture.allOf(resignations).thenApply(all -> Done.done());
+    }
+
+    private void stop() {
+        CompletionStage<?> unused = resign();
+        client.stop();
     }
 
     static String requireValidName(String name) {

@@ -130,7 +130,7 @@ public final class Leadership implements AutoCloseable {
 
     /** Waits until this node holds both the leader lock and a valid node lease. Returns null if it resigns first. */
     private @Nullable Lock awaitElection() {
-        LockClient.ClaimTicket ticket = client.submitClaim(lockId, 1, 1);
+        LockClient.ClaimTicket ticket = client.submitClaim(lockId, 1, 1, /* mayWait= */ true);
         CompletableFuture.anyOf(ticket.token(), resigned).join();
         while (!resigned.isDone()) {
             if (client.areGrantsValid()) {

@@ -9,12 +9,20 @@ import dev.muster.sharding.Wire;
  * @param number distinguishes the claims of that node
  * @param permits the number of permits requested
  * @param capacity the total number of permits, as specified by the caller
- * @param token the fencing token, or 0 while the claim is waiting
+ * @param token the fencing token, or 0 while the claim is waiting. An update has {@link #ATTEMPT} for a claim that must not
+ *     wait, which a lock entity of 439c92586 takes for 0
  */
 @Wire("Claim")
 record LockClaim(long node, long number, int permits, int capacity, long token) {
+    static final long ATTEMPT = -1;
+
     boolean isGranted() {
-        return token != 0;
+        return token > 0;
+    }
+
+    /** Returns whether the claim is granted at once or not at all. */
+    boolean isAttempt() {
+        return token == ATTEMPT;
     }
 
     LockClaim withToken(long newToken) {

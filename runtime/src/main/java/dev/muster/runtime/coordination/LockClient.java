@@ -4,17 +4,21 @@ import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.foundation.threads.BlockingCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +66,9 @@ final class LockClient {
         /** The futures to complete when the lock entity confirms a version, by that version. */
         private final SortedMap<Long, CompletableFuture<Boolean>> confirmationWaiters = new TreeMap<>();
 
+        /** The claims of blocking calls, until their release is confirmed. A stopping node still sends requests for those. */
+        private final Set<Long> claimsOfEntities = ConcurrentHashMap.newKeySet();
+
         private long holderUid;
         private @Nullable Throwable lastFailure;
 
@@ -86,7 +93,7 @@ final class LockClient {
         }
     }
 
-    synchronized ClaimTicket submitClaim(String id, int permits, int capacity) {
+    synchronized ClaimTicket submitClaim(String id, int permits, int capacity, boolean mayWait) {
         requireRunning();
         if (sessions.size() >= MAX_LOCKS && !sessions.containsKey(id)) {
             throw new Overloaded("this node already holds or waits for " + MAX_LOCKS + " locks, which is the limit");
@@ -101,8 +108,12 @@ final class LockClient {
                 id, ++version, host.platform().newFuture(), host.platform().newFuture());
         session.tickets.put(ticket.claimNumber(), ticket);
         session.confirmationWaiters.put(ticket.claimNumber(), ticket.decided());
-        applyOutputs(
-                session, session.claims.addClaim(new LockClaim(selfUid, ticket.claimNumber(), permits, capacity, 0)));
+        if (BlockingCalls.isInCall()) {
+            session.claimsOfEntities.add(ticket.claimNumber());
+        }
+        LockClaim claim =
+                new LockClaim(selfUid, ticket.claimNumber(), permits, capacity, mayWait ? 0 : LockClaim.ATTEMPT);
+        applyOutputs(session, session.claims.addClaim(claim));
         return ticket;
     }
 
@@ -119,6 +130,7 @@ final class LockClient {
         CompletableFuture<Boolean> released = host.platform().newFuture();
         session.confirmationWaiters.values().removeIf(CompletableFuture::isDone);
         session.confirmationWaiters.put(++version, released);
+        CompletionStage<?> unused = released.thenRun(() -> session.claimsOfEntities.remove(ticket.claimNumber()));
         applyOutputs(session, session.claims.removeClaim(ticket.claimNumber(), version));
         return released;
     }
@@ -223,8 +235,13 @@ final class LockClient {
                 ? new LockEntity.Poll(selfUid, request.knownToken())
                 : new LockEntity.Update(selfUid, request.version(), request.claims());
         CompletionStage<?> unused = host.whenAdmitted()
-                .thenComposeAsync(up -> session.entity.ask(message, Coordination.ATTEMPT_TIMEOUT), executor)
+                .thenComposeAsync(up -> send(session, message), executor)
                 .whenComplete((grants, failure) -> onRequestCompleted(session, request, grants, failure));
+    }
+
+    private static CompletionStage<LockGrants> send(LockSession session, Request<LockEntity, LockGrants> message) {
+        Supplier<CompletionStage<LockGrants>> ask = () -> session.entity.ask(message, Coordination.ATTEMPT_TIMEOUT);
+        return session.claimsOfEntities.isEmpty() ? ask.get() : BlockingCalls.onBehalfOfCall(ask);
     }
 
     private synchronized void onRequestCompleted(

@@ -43,11 +43,7 @@ final class LockEntity extends DurableEntity<LockEntity, LockState> {
     LockEntity(LockMembership membership) {
         super(LockState.EMPTY);
         this.membership = membership;
-        on(
-                Update.class,
-                update -> saveAndReply(
-                        update.node(),
-                        grantWaitingClaims(state().withNodeClaims(update.node(), update.version(), update.claims()))));
+        on(Update.class, this::onUpdate);
         on(Poll.class, this::onPoll);
         on(Wake.class, wake -> {
             isPollTimerSet = false;
@@ -60,6 +56,14 @@ final class LockEntity extends DurableEntity<LockEntity, LockState> {
     @Override
     protected void onPassivate() {
         membership.unsubscribeFromTerminations(id());
+    }
+
+    private Effect<LockGrants> onUpdate(Update update) {
+        LockState granted =
+                grantWaitingClaims(state().withNodeClaims(update.node(), update.version(), update.claims()));
+        return saveAndReply(
+                update.node(),
+                granted.withoutAttempts(!granted.isSettled(membership::isMember), this::grantWaitingClaims));
     }
 
     private Effect<LockGrants> onPoll(Poll poll) {

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The stored state of a lock, a semaphore or a leader election, with the rules for granting claims.
@@ -18,7 +20,7 @@ import java.util.function.LongPredicate;
  * increasing version, so a duplicate or delayed request changes nothing.
  *
  * @param lastToken the highest fencing token issued so far
- * @param claims the granted and waiting claims, in order of arrival
+ * @param claims the granted and waiting claims, in order of arrival. An attempt is never stored
  * @param versions the version of the last update from each node that has not terminated, by node uid
  */
 @Pure
@@ -43,7 +45,8 @@ record LockState(long lastToken, List<LockClaim> claims, Map<Long, Long> version
             return this;
         }
         Map<Long, LockClaim> added = new LinkedHashMap<>();
-        nodeClaims.forEach(claim -> added.put(claim.number(), claim.withToken(0)));
+        nodeClaims.forEach(
+                claim -> added.put(claim.number(), claim.withToken(claim.isAttempt() ? LockClaim.ATTEMPT : 0)));
         List<LockClaim> newClaims = new ArrayList<>();
         for (LockClaim claim : claims) {
             if (claim.node() != nodeUid || added.remove(claim.number()) != null) {
@@ -99,13 +102,37 @@ record LockState(long lastToken, List<LockClaim> claims, Map<Long, Long> version
         return token == lastToken ? this : new LockState(token, newClaims, versions);
     }
 
+    /**
+     * Removes the attempts that could not be granted, because the lock would otherwise pass to callers that have given up.
+     *
+     * @param mustWait whether a claim may belong to a terminated node, so that the attempts become waiting claims instead
+     * @param grant grants the claims that a removed one has held up
+     */
+    LockState withoutAttempts(boolean mustWait, UnaryOperator<LockState> grant) {
+        LockClaim first =
+                claims.stream().filter(LockClaim::isAttempt).findFirst().orElse(null);
+        if (first == null) {
+            return this;
+        }
+        Stream<LockClaim> remaining = mustWait
+                ? claims.stream().map(claim -> claim.isAttempt() ? claim.withToken(0) : claim)
+                : claims.stream().filter(claim -> !claim.isAttempt() || claim.permits() < first.permits());
+        return grant.apply(new LockState(lastToken, remaining.toList(), versions))
+                .withoutAttempts(mustWait, grant);
+    }
+
+    /** Returns whether the node of each claim is known to be a member. */
+    boolean isSettled(LongPredicate isMember) {
+        return claims.stream().allMatch(claim -> isMember.test(claim.node()));
+    }
+
     /** Builds the reply to a node's update or poll. */
     LockGrants grantsForNode(long nodeUid, LongPredicate isMember) {
         List<LockClaim> granted = claims.stream().filter(LockClaim::isGranted).toList();
         return new LockGrants(
                 granted.stream().filter(claim -> claim.node() == nodeUid).toList(),
                 granted.isEmpty() ? 0 : granted.get(0).node(),
-                claims.stream().allMatch(claim -> isMember.test(claim.node())));
+                isSettled(isMember));
     }
 
     /** Returns whether the node has a granted claim whose token is higher than the given one. */

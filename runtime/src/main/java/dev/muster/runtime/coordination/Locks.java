@@ -20,7 +20,7 @@ import java.util.Optional;
  *
  * <p>A name has 1 to 200 characters; any other name causes an {@link IllegalArgumentException}. An attempt to acquire
  * fails with {@link Overloaded} if 1000 callers on this node already hold or wait for that name, or if the node already
- * holds or waits for 100,000 names. It fails with {@link IllegalStateException} if the node is stopping.
+ * holds or waits for 100,000 names. It fails with {@link IllegalStateException} once a stopping node no longer serves entities.
  *
  * <p>Thread safe. Acquiring and releasing block, so do not do either directly in an entity's handler; use
  * {@code pipeBlocking}.

@@ -4,9 +4,11 @@ import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +21,10 @@ final class NodeClaims {
     private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(10), Duration.ofMillis(500));
 
     private final Map<Long, LockClaim> openClaims = new LinkedHashMap<>();
+
+    /** The attempts that have failed. They are no longer sent, but an entity of 439c92586 has them until their removal. */
+    private final Set<Long> refusedClaims = new HashSet<>();
+
     private long version;
     private long knownToken;
     private long requestCount;
@@ -58,6 +64,7 @@ final class NodeClaims {
     /** Releases a granted claim or withdraws a waiting one. */
     List<Output> removeClaim(long claimNumber, long nextVersion) {
         openClaims.remove(claimNumber);
+        refusedClaims.remove(claimNumber);
         return onClaimsChanged(nextVersion);
     }
 
@@ -75,19 +82,28 @@ final class NodeClaims {
                 outputs.add(new Granted(granted.number(), granted.token()));
             }
         }
-        boolean isWaiting = openClaims.values().stream().anyMatch(claim -> !claim.isGranted());
-        if (isWaiting && !grants.isSettled()) {
+        if (hasWaitingClaim() && !grants.isSettled()) {
             outputs.add(startUpdateRequest(BACKOFF.delay(1).toMillis()));
             return outputs;
         }
         outputs.add(new Confirmed(request.version()));
+        for (LockClaim claim : openClaims()) {
+            if (claim.isAttempt() && claim.number() <= request.version()) {
+                openClaims.remove(claim.number());
+                refusedClaims.add(claim.number());
+            }
+        }
         if (request.version() != version) {
             outputs.add(startUpdateRequest(0));
-        } else if (isWaiting) {
+        } else if (hasWaitingClaim()) {
             requestInFlight = new SendRequest(++requestCount, version, List.of(), true, knownToken, 0);
             outputs.add(requestInFlight);
         }
         return outputs;
+    }
+
+    private boolean hasWaitingClaim() {
+        return openClaims.values().stream().anyMatch(claim -> !claim.isGranted());
     }
 
     /** Resends all claims after a backoff, because the failed request may or may not have been executed. */
@@ -105,7 +121,7 @@ final class NodeClaims {
 
     /** Returns whether there are no claims and the lock entity has confirmed that. */
     boolean isIdle() {
-        return openClaims.isEmpty() && requestInFlight == null;
+        return openClaims.isEmpty() && refusedClaims.isEmpty() && requestInFlight == null;
     }
 
     private List<Output> onClaimsChanged(long nextVersion) {

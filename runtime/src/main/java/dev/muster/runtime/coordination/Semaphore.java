@@ -43,7 +43,7 @@ public final class Semaphore {
             throw new IllegalArgumentException(
                     "the time to wait must be positive, was " + timeout + "; tryAcquire does not wait for a holder");
         }
-        LockClient.ClaimTicket ticket = submitClaim(permits);
+        LockClient.ClaimTicket ticket = submitClaim(permits, /* mayWait= */ true);
         return awaitGrant(ticket, ticket.token(), timeout).orElseThrow();
     }
 
@@ -58,16 +58,16 @@ public final class Semaphore {
      * @throws IllegalArgumentException if {@code permits} is out of range
      */
     public Optional<Lock> tryAcquire(int permits) {
-        LockClient.ClaimTicket ticket = submitClaim(permits);
+        LockClient.ClaimTicket ticket = submitClaim(permits, /* mayWait= */ false);
         return awaitGrant(ticket, ticket.decided(), Coordination.DEFAULT_TIMEOUT);
     }
 
-    private LockClient.ClaimTicket submitClaim(int permits) {
+    private LockClient.ClaimTicket submitClaim(int permits, boolean mayWait) {
         if (permits < 1 || permits > capacity) {
             throw new IllegalArgumentException(
                     "permits of [" + lockId + "] must be 1 to " + capacity + ", was " + permits);
         }
-        return client.submitClaim(lockId, permits, capacity);
+        return client.submitClaim(lockId, permits, capacity, mayWait);
     }
 
     private Optional<Lock> awaitGrant(LockClient.ClaimTicket ticket, Future<?> decision, Duration timeout) {
@@ -81,7 +81,7 @@ public final class Semaphore {
         if (ticket.token().getNow(0L) != 0) {
             return Optional.of(new Lock(client, ticket));
         }
-        // Wait for the release, or the next caller could find the lock granted to this abandoned claim.
+        // Wait for the release, or the next caller could find the lock granted to this claim, if it has been queued.
         client.releaseAndWait(ticket);
         client.requireRunning();
         return Optional.empty();

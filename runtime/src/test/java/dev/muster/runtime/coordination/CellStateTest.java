@@ -2,6 +2,7 @@ package dev.muster.runtime.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,5 +19,19 @@ class CellStateTest {
         assertThat(state.applyWrite(writer, new CellState.Content(version, "", new byte[0])))
                 .isSameAs(state);
         assertThat(state.resultOfWrite(writer, version)).isEqualTo(result);
+    }
+
+    @Test
+    void an_unconditional_write_passes_other_writes_and_is_never_applied_twice() {
+        CellState.Content unconditional = new CellState.Content(-1, "text", new byte[] {7});
+        CellState overtaken = CellState.EMPTY.applyWrite(1, new CellState.Content(1, "text", new byte[] {1}));
+
+        CellState later = overtaken.applyWrite(2, unconditional);
+
+        assertThat(later.content().bytes()).containsExactly(7);
+        for (int version = 3; version < 2 * CellState.MAX_REMEMBERED_WRITES; version++) {
+            later = later.applyWrite(version, new CellState.Content(version, "text", new byte[0]));
+            assertThat(later.applyWrite(2, unconditional).content().version()).isEqualTo(version);
+        }
     }
 }

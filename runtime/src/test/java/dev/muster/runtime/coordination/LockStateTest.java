@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,40 @@ class LockStateTest {
         assertThat(holders()).containsExactly(3L);
         assertThat(state.lastToken()).isEqualTo(2);
         assertThat(state.versions()).doesNotContainKey(2L);
+    }
+
+    @Test
+    void a_failed_attempt_does_not_get_the_lock_later() {
+        claim(1, 1, 1);
+        attempt(false, new LockClaim(2, 1, 1, 1, LockClaim.ATTEMPT));
+
+        release(1);
+
+        assertThat(state.claims()).isEmpty();
+    }
+
+    @Test
+    void a_failed_attempt_does_not_hold_up_a_smaller_one() {
+        claim(1, 1, 2);
+
+        attempt(false, new LockClaim(2, 1, 2, 2, LockClaim.ATTEMPT), new LockClaim(2, 2, 1, 2, LockClaim.ATTEMPT));
+
+        assertThat(holders()).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void an_attempt_waits_behind_a_node_that_may_have_terminated() {
+        claim(1, 1, 1);
+        attempt(true, new LockClaim(2, 1, 1, 1, LockClaim.ATTEMPT));
+
+        release(1);
+
+        assertThat(holders()).containsExactly(2L);
+    }
+
+    private void attempt(boolean mustWait, LockClaim... claims) {
+        UnaryOperator<LockState> grant = any -> any.grantWaitingClaims(LockState.BY_ARRIVAL, 0);
+        state = grant.apply(state.withNodeClaims(2, ++version, List.of(claims))).withoutAttempts(mustWait, grant);
     }
 
     @Test

@@ -6,10 +6,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.Request;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -49,6 +52,53 @@ class NodesComeAndGoTest {
         Node after = start(builder().coordination());
         assertThat(after.locks().tryAcquire("bills").orElseThrow().token()).isGreaterThan(held.token());
         assertThat(after.cells().get("motto", String.class).get()).contains("stays");
+    }
+
+    record Bill() implements Request<Biller, Void> {}
+
+    record Billed(String outcome) implements Request<Biller, Void> {}
+
+    static final class Biller extends Entity<Biller> {
+        Biller(Callable<String> work, List<String> outcomes) {
+            on(Bill.class, bill -> {
+                pipeBlocking(work, Billed::new, failure -> new Billed(failure.toString()));
+                return done();
+            });
+            on(Billed.class, billed -> {
+                outcomes.add(billed.outcome());
+                return done();
+            });
+        }
+    }
+
+    @Test
+    void the_blocking_call_of_an_entity_can_use_locks_and_cells_while_the_last_node_stops() {
+        List<String> outcomes = new CopyOnWriteArrayList<>();
+        CompletableFuture<Void> isDraining = new CompletableFuture<>();
+        Callable<String> work = () -> {
+            isDraining.join();
+            Node stopping = nodes.get(0);
+            try (Lock lock = stopping.locks().acquire("bills", PATIENCE);
+                    Lock permit = stopping.locks()
+                            .semaphore("exports", 2)
+                            .tryAcquire(1)
+                            .orElseThrow()) {
+                stopping.cells().get("motto", String.class).set("held: " + (lock.isHeld() && permit.isHeld()));
+            }
+            return stopping.cells().get("motto", String.class).get().orElseThrow();
+        };
+        Node node = start(builder().coordination().entity(Biller.class, () -> new Biller(work, outcomes)));
+        node.entity(Biller.class, "a").await(new Bill());
+
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(node::close);
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThatThrownBy(
+                                () -> node.entity(Biller.class, "b").tell(new Billed("probe")))
+                        .hasMessageContaining("is stopping"));
+        isDraining.complete(null);
+        closed.join();
+
+        assertThat(outcomes).filteredOn(outcome -> !outcome.equals("probe")).containsExactly("held: true");
     }
 
     @Test

@@ -280,6 +280,11 @@ final class PermitQueue {
                 : asleep.stream().map(entry -> entry.waiter);
     }
 
+    /** Returns the calls that a new owner has to wake, in their order. */
+    Stream<Waiter> waiters() {
+        return Stream.concat(held.stream(), asleep.stream()).map(entry -> entry.waiter);
+    }
+
     /**
      * Takes a checkpoint if one is due, and drops the rates that no call has asked for in a long time. One stays for as
      * long as calls wait.

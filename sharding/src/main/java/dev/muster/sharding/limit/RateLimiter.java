@@ -7,6 +7,7 @@ import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.behavior.EnvironmentUser;
+import dev.muster.sharding.foundation.threads.Drainable;
 import dev.muster.sharding.spi.WorkflowOrigin;
 import java.time.Duration;
 import java.util.Collections;
@@ -17,15 +18,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The entity that runs the {@link PermitQueue} of one rate limit, whose name is its id. It writes for a pause, when a
- * rate comes into use or becomes obsolete, around a checkpoint of a quiet limit, and every few seconds while
- * workflows join a long queue. A permit costs no write.
+ * rate comes into use or becomes obsolete, around a checkpoint of a quiet limit, every few seconds while
+ * workflows join a long queue, and before it moves with a queue. A permit costs no write.
  */
 @Wire(RateLimiter.TYPE_NAME)
-public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.State> implements EnvironmentUser {
+public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.State>
+        implements EnvironmentUser, Drainable {
     public static final String TYPE_NAME = "muster-rate-limit";
 
     private static final String TIMER = "advance";
@@ -51,6 +54,8 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
     private Iterator<Sleepers.Name> unrecalled = Collections.emptyIterator();
 
     private boolean isTendingSleepers;
+    private boolean isMoving;
+    private boolean hasUnstoredQueue;
 
     /**
      * The stored state. The component names are part of the storage format.
@@ -58,7 +63,7 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
      * @param rates the rates under which recent calls may have been made; empty if the limit has been idle
      * @param pausedUntilMillis the end of the latest pause, in epoch milliseconds
      * @param pauseMillis its length, which bounds what a new owner with a slower clock takes over
-     * @param sleepers null unless the queue is long
+     * @param sleepers null unless the queue is long or has just moved
      */
     @Wire("RateLimit.State")
     record State(
@@ -132,7 +137,7 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
             advanceSoon();
             return queue.resume(nowNanos()) ? save(state().withPause(0, 0)).thenReply(stored -> true) : reply(false);
         });
-        on(TendSleepers.class, tend -> unrecalled.hasNext() ? recallSleepers() : storeSleepers());
+        on(TendSleepers.class, tend -> unrecalled.hasNext() && !isMoving ? recallSleepers() : storeSleepers());
         on(Collect.class, collect -> {
             WakeupRelay relay = relayOf(collect.type());
             flushAfter(relay.hasPending() ? 0 : PermitQueue.MAX_HOLD_NANOS, collect.type());
@@ -165,6 +170,24 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
             tendSleepersAfter(Duration.ZERO);
         }
     }
+
+    @Override
+    public @Nullable Object takeFinalRequest() {
+        if (isMoving) {
+            return null;
+        }
+        isMoving = true;
+        hasUnstoredQueue = queue.size() > 0;
+        return hasUnstoredQueue ? new TendSleepers() : null;
+    }
+
+    @Override
+    public boolean drain() {
+        return !hasUnstoredQueue;
+    }
+
+    @Override
+    public void onStopped() {}
 
     @Override
     protected void onPassivate() {
@@ -213,7 +236,12 @@ public final class RateLimiter extends DurableEntity<RateLimiter, RateLimiter.St
     }
 
     private Effect<Void> storeSleepers() {
-        Sleepers current = Sleepers.of(queue.longSleepers(nowNanos()));
+        Stream<Waiter> inherited = unrecalled.hasNext()
+                ? storedSleepers().workflows().stream().map(Sleepers.Name::toWaiter)
+                : Stream.empty();
+        Sleepers current =
+                Sleepers.of(isMoving ? Stream.concat(queue.waiters(), inherited) : queue.longSleepers(nowNanos()));
+        hasUnstoredQueue = false;
         isTendingSleepers = false;
         if (!current.workflows().isEmpty()) {
             tendSleepersAfter(STORE_INTERVAL);

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The workflows at the front of a long queue, which a new owner of the limit wakes to rebuild it. Their reminders alone
+ * The workflows at the front of a queue, which a new owner of the limit wakes to rebuild it. Their reminders alone
  * would leave the turns of canceled calls unused. An outdated entry costs one needless wake-up. The component names are
  * part of the storage format.
  */

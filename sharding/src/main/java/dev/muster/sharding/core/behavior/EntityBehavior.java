@@ -128,6 +128,11 @@ public final class EntityBehavior {
         return drainable == null || drainable.drain();
     }
 
+    /** See {@link Drainable#takeFinalRequest}. */
+    public @Nullable Object takeFinalRequest() {
+        return drainable == null ? null : drainable.takeFinalRequest();
+    }
+
     /** See {@link Drainable#onStopped}. */
     public void onStopped() {
         if (drainable != null) {
@@ -780,6 +785,11 @@ public final class EntityBehavior {
     /** Returns whether the calling thread is in one of this entity's handlers, or in its reply function. */
     public boolean isInHandler() {
         return environment != null && sideEffects.isInRepeatableCode(environment.currentThread());
+    }
+
+    /** Returns whether the calling thread runs a handler of this entity, or any other of its functions. */
+    public boolean isInUserCode() {
+        return environment != null && sideEffects.isInUserCode(environment.currentThread());
     }
 
     /** See {@link HeldEffects.Source#heldEffects}. */

@@ -17,6 +17,7 @@ import dev.muster.sharding.core.keyed.UnstoredReplies;
 import dev.muster.sharding.core.storage.EntityStorage;
 import dev.muster.sharding.foundation.memory.HeapWalk;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.observation.TraceContext;
 import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.IdempotencyKey;
 import dev.muster.sharding.foundation.request.RequestDelivery;
@@ -360,9 +361,19 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
 
     /** Asks the entity to finish its background work before it is passivated, and returns whether it has. */
     boolean drain() {
+        Object request = behavior.takeFinalRequest();
+        if (request != null) {
+            mailbox.tell((FeatureInput) current -> current.handleFinalRequest(request));
+        }
         return behavior.drain()
                 && !mailbox.needs(Need.HAND_OFF_DELAY)
                 && !mailbox.shard().siblingWaits().isAwaited(mailbox.name());
+    }
+
+    private void handleFinalRequest(Object request) {
+        Turn turn = new Turn(this, null);
+        turn.perform(turn.runHandler(
+                request.getClass(), TraceContext.NONE, RequestContext.empty(), () -> behavior.receive(request)));
     }
 
     /** Runs {@code onPassivate}, and starts a write if it has given deferred replies. */

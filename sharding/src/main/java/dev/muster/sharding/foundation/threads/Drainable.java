@@ -1,7 +1,9 @@
 package dev.muster.sharding.foundation.threads;
 
+import org.jspecify.annotations.Nullable;
+
 /**
- * An entity whose work runs on other threads and must not overlap with the work of its next instance. Both methods are
+ * An entity whose work runs on other threads and must not overlap with the work of its next instance. The methods are
  * called between requests, on the entity's thread, and must neither block nor throw.
  */
 public interface Drainable {
@@ -12,6 +14,11 @@ public interface Drainable {
      * @return whether no work is in progress
      */
     boolean drain();
+
+    /** Returns a request that the entity has to handle before it moves, or null. Called before each {@link #drain}. */
+    default @Nullable Object takeFinalRequest() {
+        return null;
+    }
 
     /** Called when the instance has ended for any reason. Unlike {@code onPassivate}, that includes failures. */
     void onStopped();
