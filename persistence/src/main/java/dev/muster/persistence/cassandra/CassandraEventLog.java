@@ -198,8 +198,10 @@ public final class CassandraEventLog implements ConsumerLog {
             CassandraOffset offset = CassandraOffset.parse(after);
             return offset.storeId().equals(store.identity())
                     ? completedFuture(offset)
-                    : failedFuture(new IllegalArgumentException("The offset [" + after.text()
-                            + "] belongs to another store. Reset the projections and read from " + "the start."));
+                    : failedFuture(
+                            new IllegalArgumentException(
+                                    "The offset [" + after.text()
+                                            + "] belongs to another store. If another cluster runs a SQL consumer with this name on the same database, rename this one. Otherwise reset the projections and read from the start."));
         } catch (IllegalArgumentException invalidOffset) {
             return failedFuture(invalidOffset);
         }

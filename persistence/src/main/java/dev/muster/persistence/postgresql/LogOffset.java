@@ -52,7 +52,7 @@ record LogOffset(long position, long key, long sequenceNr, long mark) {
         throw new IllegalArgumentException(
                 own.matches() || imported.matches()
                         ? "The offset [" + offset.text()
-                                + "] belongs to another store. Reset the projections and read from the start."
+                                + "] belongs to another store. If another cluster runs a SQL consumer with this name on the same database, rename this one. Otherwise reset the projections and read from the start."
                         : "[" + offset.text() + "] is not a valid offset of a PostgreSQL store.");
     }
 

@@ -155,8 +155,9 @@ final class EventLogQueries {
         }
         SqliteOffset parsed = SqliteOffset.parse(offset);
         if (!parsed.identity().equals(db.storeIdentity())) {
-            throw new IllegalArgumentException("The offset [" + offset.text()
-                    + "] belongs to another store. Reset the projections and read from the start.");
+            throw new IllegalArgumentException(
+                    "The offset [" + offset.text()
+                            + "] belongs to another store. If another cluster runs a SQL consumer with this name on the same database, rename this one. Otherwise reset the projections and read from the start.");
         }
         if (parsed.ordinal() > highestOrdinal(db)) {
             throw new IllegalArgumentException("The offset [" + offset.text()

@@ -16,6 +16,8 @@ import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.ViewStatus;
 import dev.muster.runtime.store.NodeStore;
+import dev.muster.runtime.store.StoreReaders;
+import dev.muster.sharding.bridge.startup.OtherClusters;
 import dev.muster.sharding.cluster.placement.StoreAccess;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,6 +39,7 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.dispatch.Dispatchers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -329,8 +332,17 @@ public final class NodeViews implements AutoCloseable {
     private void scheduleCleanUp(ViewHost running, ViewJanitor janitor) {
         running.schedule(
                 CLEAN_UP_INTERVAL,
-                () -> cleanUp(
-                        () -> janitor.runRound(this::isDeclared), hasFailed -> scheduleCleanUp(running, janitor)));
+                () -> cleanUp(() -> runRound(janitor), hasFailed -> scheduleCleanUp(running, janitor)));
+    }
+
+    /** The views of a type belong to the cluster that hosts it, which may be another one in the same store. */
+    private CompletableFuture<?> runRound(ViewJanitor janitor) {
+        String clusterName = system.settings().config().getString("muster.cluster-name");
+        return CompletableFuture.supplyAsync(
+                        () -> OtherClusters.readTypesOfOthers(system, () -> StoreReaders.openView(system), clusterName),
+                        system.dispatchers().lookup(Dispatchers.DefaultBlockingDispatcherId()))
+                .thenCompose(ofOthers ->
+                        janitor.runRound(table -> ofOthers.contains(table.entityType()) || isDeclared(table)));
     }
 
     /** Leaves the tables to the regular rounds once those have had their turn. */

@@ -1,6 +1,7 @@
 package dev.muster.runtime.context;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
@@ -14,10 +15,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.MDC;
 
 /** Code on a shared thread gets neither the request context nor the MDC entries of other code. */
@@ -73,6 +77,43 @@ class CallbackContextTest {
                     kit.entity(Ledger.class, "a").once("key").ask(new Ledger.Note("x")));
 
             assertThat(stages).map(stage -> kit.await(attachAsAnn(stage))).containsOnly("ann");
+        }
+    }
+
+    static final class Cart extends Entity<Cart> {
+        record Checkout() implements Request<Cart, Void> {}
+
+        Cart(CompletableFuture<String> rate, List<CompletionStage<String>> bookings) {
+            on(Checkout.class, checkout -> {
+                EntityRef<Ledger> ledger = entity(Ledger.class, "a");
+                bookings.add(rate.thenCompose(any -> ledger.ask(new Ledger.WhoAmI())));
+                return done();
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"bob", ""})
+    void a_callback_on_a_plain_future_does_not_send_as_whoever_completes_it(String completer) {
+        CompletableFuture<String> rate = new CompletableFuture<>();
+        List<CompletionStage<String>> bookings = new ArrayList<>();
+        try (ApplicationKit kit =
+                ApplicationKit.of(application().entity(Cart.class, () -> new Cart(rate, bookings)), 1)) {
+            kit.await(kit.entity(Cart.class, "a")
+                    .withContext(RequestContext.of("user", "ann"))
+                    .ask(new Cart.Checkout()));
+            if (!completer.isEmpty()) {
+                bookings.add(
+                        rate.thenCompose(any -> kit.entity(Ledger.class, "a").ask(new Ledger.WhoAmI())));
+            }
+
+            (completer.isEmpty() ? RequestContext.empty() : RequestContext.of("user", completer))
+                    .runAsCurrent(() -> rate.complete("1.08"));
+
+            assertThat(bookings)
+                    .isNotEmpty()
+                    .allSatisfy(booking -> assertThatThrownBy(() -> kit.await(booking))
+                            .hasMessageContaining("withContext(RequestContext.current())"));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.muster.runtime.context;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.membership.threads.CurrentContext;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.View;
@@ -87,6 +88,23 @@ class CheckedReadsTest {
                 assertThat(other.texts).isEmpty();
                 assertThat(other.failure).isInstanceOf(RequestRejected.class);
             });
+        }
+    }
+
+    @Test
+    void the_unbound_feed_of_a_web_request_does_not_pass_as_anonymous() {
+        try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
+            kit.entity(Ledger.class, "a").await(new Ledger.Note("public"));
+            CurrentContext.replace(new CurrentContext.Unavailable("a user is signed in"));
+            Feed<Ledger.Noted> feed = kit.eventsOf(Ledger.class, "a");
+            CurrentContext.replace(null);
+
+            Follower unbound = Follower.of(feed);
+            Follower bound = Follower.of(feed.withContext(GLOBEX));
+            kit.settle();
+
+            assertThat(unbound.failure).hasMessageContaining("call withContext(...) on the feed");
+            assertThat(bound.texts).containsExactly("public:nobody");
         }
     }
 

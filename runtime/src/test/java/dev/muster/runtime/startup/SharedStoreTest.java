@@ -12,6 +12,8 @@ import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.startup.Shop.Note;
 import dev.muster.runtime.startup.Shop.Till;
 import dev.muster.runtime.store.NodeStore;
+import dev.muster.runtime.store.StoreReaders;
+import dev.muster.sharding.bridge.startup.OtherClusters;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +54,17 @@ class SharedStoreTest {
                 .hasMessageContainingAll("the cluster [shop] is running at", "hosts Till", "postgresql.schema");
 
         assertThat(shop.entity(Till.class, "bar").await(new Till.Total())).isZero();
+    }
+
+    @Test
+    @Tag("extended")
+    void a_cluster_knows_the_types_whose_views_it_must_leave_alone() {
+        start(tills("shop"));
+        Node notes = start(notes("notes"));
+
+        assertThat(OtherClusters.readTypesOfOthers(
+                        notes.system().classicSystem(), () -> StoreReaders.openView(notes.system()), "notes"))
+                .containsExactly("Till");
     }
 
     @Test

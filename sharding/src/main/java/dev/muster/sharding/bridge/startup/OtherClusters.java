@@ -20,7 +20,9 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.pekko.actor.ActorSystem;
 import org.slf4j.Logger;
 
 /**
@@ -30,7 +32,7 @@ import org.slf4j.Logger;
  * cluster's record has no voters, or if they do not answer a {@link RecordChallenge}. In the second case the node also
  * empties the record, so that members that were only paused stop when they resume.
  *
- * <p>The built-in types hold locks, cells, limits, schedules, consumers and views. Every application uses the same ids for
+ * <p>The built-in types hold locks, cells, limits, schedules and consumers. Every application uses the same ids for
  * them, so they belong to one cluster, which the record names too. Another cluster gets them only if its operator confirms
  * the change of name, and their owner is not running with them.
  *
@@ -98,6 +100,13 @@ public final class OtherClusters {
         typesByHost.forEach((host, shared) -> checkHost(host, shared, settings));
     }
 
+    /** Reads the types that clusters with other names host in a node's store. */
+    public static Set<String> readTypesOfOthers(ActorSystem system, Supplier<StoreView> views, String clusterName) {
+        return new SettingsStore(system, new StoreScanner(views, StoreChecks.RETRY_TIMEOUT))
+                .read()
+                .scopesWith(HOSTED_BY, host -> !host.isEmpty() && !host.equals(clusterName));
+    }
+
     private Optional<String> findOtherHost(SettingsRecord settings, String type) {
         return settings.get(type, OWNED_BY)
                 .or(() -> settings.get(type, HOSTED_BY))
@@ -132,7 +141,7 @@ public final class OtherClusters {
     private void checkHost(String host, Set<String> shared, SettingsRecord settings) {
         List<String> builtIn = shared.stream().filter(OtherClusters::isBuiltIn).toList();
         if (!builtIn.isEmpty() && !isRenameConfirmed) {
-            throw new StartupRejectedException("the locks, cells, limits, schedules, consumers or views in this store ("
+            throw new StartupRejectedException("the locks, cells, limits, schedules or consumers in this store ("
                     + String.join(", ", builtIn) + ") belong to the cluster [" + host + "], so the cluster ["
                     + clusterName + "] cannot use them. " + REMEDY + ". " + renameRemedy(host));
         }

@@ -78,6 +78,9 @@ public final class ShardedRef<E extends Entity<E>>
     /** Null if requests carry the context of the handler that sends them. */
     private final @Nullable RequestContext context;
 
+    /** The context of the handler that has created this reference, if one has. */
+    private final @Nullable RequestContext contextOfCreator;
+
     /** The local activation that received the last message, cached to save a lookup. */
     private volatile @Nullable Activation cachedActivation;
 
@@ -88,6 +91,7 @@ public final class ShardedRef<E extends Entity<E>>
             @Nullable EncodedValue fixedBody,
             @Nullable RequestContext context) {
         this.context = context;
+        this.contextOfCreator = sender == null || context != null ? null : ImplicitContext.ofCreator(sender);
         this.gateway = gateway;
         this.route = gateway.routeTo(id);
         this.id = id;
@@ -123,10 +127,10 @@ public final class ShardedRef<E extends Entity<E>>
         if (context != null) {
             return context;
         }
-        return CurrentContext.get() == null
+        return (CurrentContext.get() == null && contextOfCreator == null)
                         || OWN_TYPES.contains(gateway.typeContext().typeName())
                 ? RequestContext.empty()
-                : RequestContext.current();
+                : ImplicitContext.resolve(sender, contextOfCreator);
     }
 
     @Override
@@ -254,11 +258,12 @@ public final class ShardedRef<E extends Entity<E>>
 
     /**
      * Returns the entity's live events. Its type must be event sourced, with events of the type {@code V}. A web request's
-     * thread gets a feed without a context, because it can only set that afterward.
+     * thread gets a feed that any check refuses, because it can only set the context afterward.
      */
     public <V> Feed<V> events() {
         return Feeds.events(
-                this, CurrentContext.get() instanceof RequestContext ofHandler ? ofHandler : RequestContext.empty());
+                this,
+                CurrentContext.get() instanceof CurrentContext.Unavailable ? WatchKey.UNBOUND_FEED : contextToSend());
     }
 
     @Override

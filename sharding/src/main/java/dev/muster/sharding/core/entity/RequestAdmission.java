@@ -242,7 +242,7 @@ public final class RequestAdmission {
                         instance.findInArchive(delivery),
                         unstored.find(id)),
                 instance.behavior().handlers(),
-                instance.mailbox().platform().currentTimeMillis());
+                instance.mailbox().platform().latestMillis());
         if (verdict instanceof KeyedRequests.Answer answer) {
             delivery.replyTo().replyEncoded(answer.reply());
             if (answer.reused() != null

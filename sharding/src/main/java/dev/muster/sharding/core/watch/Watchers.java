@@ -174,11 +174,20 @@ public final class Watchers implements EntityFeature {
         }
     }
 
+    private @Nullable BehaviorOutput checkFeed(RequestContext context) {
+        return context.equals(WatchKey.UNBOUND_FEED)
+                ? new BehaviorOutput.Reject(
+                        "forbidden",
+                        "a web request has opened this feed without its user; call withContext(...) on the feed",
+                        false)
+                : instance.checkRequest(new FeedRequest<>(), context);
+    }
+
     private void onLogPoll(Poll poll) {
         wasLogPolled = true;
         dismissPredecessor(logPolls, poll);
         BehaviorOutput refusal = isChecked() && !poll.key().equals(WatchKey.KEEP_ACTIVE)
-                ? instance.checkRequest(new FeedRequest<>(), poll.delivery().context())
+                ? checkFeed(poll.delivery().context())
                 : null;
         if (refusal != null) {
             poll.reply(WatchedQuery.toFailure(refusal, mailbox));

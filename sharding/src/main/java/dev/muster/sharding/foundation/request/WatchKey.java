@@ -1,5 +1,6 @@
 package dev.muster.sharding.foundation.request;
 
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.foundation.codec.Cbor;
 import dev.muster.sharding.foundation.codec.EncodedValue;
 
@@ -14,6 +15,9 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
  * @param isImmediate whether to reply even if there is nothing new
  */
 public record WatchKey(long feedId, long epoch, long position, boolean isImmediate) implements DeliveryKey {
+    /** The context of a feed that was opened for a signed-in user without that user's context. */
+    public static final RequestContext UNBOUND_FEED = RequestContext.of("muster.unbound", "feed");
+
     public static final EncodedValue NO_QUERY = new EncodedValue("", Cbor.EMPTY);
     public static final long NO_POSITION = -1;
 
