@@ -88,7 +88,7 @@ class PostgresqlNodeTest {
             add(node, 5);
         }
         Node.Builder withUrl = shop().data(data).settings(Map.of("muster.persistence.postgresql.url", url));
-        assertThat(failureOf(withUrl, server.password())).contains("journal.db", "ctl copy");
+        assertThat(failureOf(withUrl, server.password())).contains("journal.db", "ctl journal copy");
 
         CopyCommand.run(List.of("--data", data.toString(), "--to", url), Map.of());
 
