@@ -26,7 +26,7 @@ public final class AdminReports {
         List<EntityType<?>> types = node.types();
         this.cluster = new ClusterEndpoints(node);
 
-        this.messages = new MessageEndpoints(node.system(), types);
+        this.messages = new MessageEndpoints(node);
         this.workflows = new WorkflowEndpoints(node, types, new AdminStoreReads(node.system()));
 
         this.routes = new AdminRoutes(node, hooks);

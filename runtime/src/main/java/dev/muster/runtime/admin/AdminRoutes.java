@@ -43,7 +43,7 @@ public final class AdminRoutes {
         ClusterEndpoints cluster = new ClusterEndpoints(node);
         AdminStoreReads reads = new AdminStoreReads(node.system());
         EntityEndpoints entities = new EntityEndpoints(node.system(), types, reads);
-        MessageEndpoints messages = new MessageEndpoints(node.system(), types);
+        MessageEndpoints messages = new MessageEndpoints(node);
         ErasureEndpoints erasures = new ErasureEndpoints(node.system());
         JournalEndpoints journal = new JournalEndpoints(node);
         routes.quick("/muster/members", jsonHandler(request -> cluster.listMembers()))

@@ -40,6 +40,7 @@ final class ClusterEndpoints {
     private final NodeServices node;
     private final List<EntityType<?>> types;
     private final MemberQueryClient queryClient;
+    private final ShardCoverage coverage;
 
     /**
      * The response of {@code /muster/status}.
@@ -48,6 +49,7 @@ final class ClusterEndpoints {
      *     it is ready
      * @param needsAttention whether a member reports a stuck workflow or an overdue message, or a feature has a
      *     problem. This does not affect {@code healthy}, on which rolling restarts wait
+     * @param unchecked the shards whose problems are not known, although all members have replied
      */
     record ClusterStatus(
             String cluster,
@@ -57,6 +59,7 @@ final class ClusterEndpoints {
             List<String> unreachable,
             List<JsonNode> rows,
             List<MissingMember> missing,
+            List<MissingMember> unchecked,
             @JsonAnyGetter Map<String, List<? extends Record>> problems) {}
 
     record MemberList(String cluster, List<AdminViews.MemberRow> rows) {}
@@ -86,10 +89,12 @@ final class ClusterEndpoints {
         this.node = node;
         this.types = node.types();
         this.queryClient = new MemberQueryClient(node.system());
+        this.coverage = new ShardCoverage(node);
     }
 
     ClusterStatus queryStatus(NodeHooks hooks) {
-        QueryResult queryResult = queryClient.queryAll(newQuery("status"));
+        ShardCoverage.CoveredResult result = coverage.queryAll(newQuery("status"), type -> true);
+        QueryResult queryResult = result.replies();
         List<String> unreachable = node.membership().members().stream()
                 .filter(member -> !member.isReachable())
                 .map(member -> member.node().address())
@@ -110,12 +115,18 @@ final class ClusterEndpoints {
                 unreachable,
                 queryResult.rows(),
                 queryResult.missing(),
+                result.gaps(),
                 problems);
     }
 
     private static boolean needsAttention(JsonNode statusRow, NodeHooks hooks) {
         return Stream.concat(Stream.of("stuckWorkflows", "overdueMessages"), hooks.memberProblems().keySet().stream())
                 .anyMatch(count -> statusRow.path(count).asLong() > 0);
+    }
+
+    /** Returns the rows of {@link #queryStatus}, without checking their counts against the store. */
+    QueryResult queryReadiness() {
+        return queryClient.queryAll(newQuery("status"));
     }
 
     MemberList listMembers() {
@@ -139,7 +150,9 @@ final class ClusterEndpoints {
     }
 
     QueryResult queryStuckWorkflows(WebRequest request) {
-        return queryClient.queryAll(newQuery("stuck", request)).sorted(byTimeField("since"));
+        return coverage.queryAll(newQuery("stuck", request), ShardCoverage::isWorkflow)
+                .withGapsAsMissing()
+                .sorted(byTimeField("since"));
     }
 
     QueryResult queryDecisions() {

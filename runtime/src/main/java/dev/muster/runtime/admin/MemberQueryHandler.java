@@ -13,7 +13,6 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.bridge.OverdueMessages;
-import dev.muster.sharding.cluster.placement.TypePlacement;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
@@ -22,11 +21,9 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 
 /**
  * Produces this member's rows for an admin query from any member. The query names, their arguments and the component
@@ -92,6 +89,9 @@ final class MemberQueryHandler {
         if (!query.path("uid").asText().equals(AdminViews.formatUid(node.self().node()))) {
             throw new AdminRequestException(409, "has stopped, and another process runs at its address");
         }
+        if (ShardCoverage.isRequestedBy(query)) {
+            return ShardCoverage.reply(node, () -> handleSynchronously(query));
+        }
         var ofFeature = hooks.memberQueries().get(query.path("ask").asText());
         return ofFeature == null
                 ? CompletableFuture.completedFuture(handleSynchronously(query))
@@ -148,32 +148,12 @@ final class MemberQueryHandler {
                         .mapToInt(Integer::intValue)
                         .sum(),
                 sharding.counters().entities(),
-                types.stream().mapToLong(this::countStuckWorkflows).sum(),
+                listStuckWorkflows(types).size(),
                 OverdueMessages.of(node.system())
                         .list(OverdueMessages.DEFAULT_MIN_AGE)
                         .size(),
                 OverloadCounts.read(node.system()),
                 problems);
-    }
-
-    /**
-     * Counts only workflows in this node's shards. The entry of one that has moved stays here until it expires, even if
-     * the workflow has been repaired in the meantime.
-     */
-    private long countStuckWorkflows(EntityType<?> type) {
-        List<StuckWorkflowRow> stuck = listStuckWorkflows(List.of(type));
-        if (stuck.isEmpty()) {
-            return 0;
-        }
-        Set<Integer> hosted = AdminViews.hostedShardRows(sharding, type).stream()
-                .map(AdminViews.ShardRow::shard)
-                .collect(Collectors.toSet());
-        int shardCount = node.settings().hosting().shards();
-        TypePlacement placement = TypePlacement.declaredBy(type.type());
-        return stuck.stream()
-                .filter(row ->
-                        hosted.contains(placement.shardOf(row.id(), shardCount).number()))
-                .count();
     }
 
     private List<AdminViews.ShardRow> listShards(List<EntityType<?>> selectedTypes, JsonNode query) {

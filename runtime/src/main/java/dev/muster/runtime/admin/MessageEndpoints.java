@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.muster.runtime.admin.MemberQueryClient.MissingMember;
 import dev.muster.runtime.admin.MemberQueryClient.QueryResult;
+import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.bridge.OverdueMessages;
@@ -27,13 +28,15 @@ public final class MessageEndpoints {
     private static final int MAX_AGE_SECONDS = 999_999_999;
 
     private final MemberQueryClient queryClient;
+    private final ShardCoverage coverage;
     private final List<EntityType<?>> types;
 
     record RepairResponse(String member, String result) {}
 
-    MessageEndpoints(ActorSystem<?> system, List<EntityType<?>> types) {
-        this.queryClient = new MemberQueryClient(system);
-        this.types = types;
+    MessageEndpoints(NodeServices node) {
+        this.queryClient = new MemberQueryClient(node.system());
+        this.coverage = new ShardCoverage(node);
+        this.types = node.types();
     }
 
     QueryResult queryOverdue(WebRequest request) {
@@ -44,8 +47,8 @@ public final class MessageEndpoints {
         if (request.query("type").isPresent()) {
             query.put("type", QueryParameters.requireEntityType(request, types).name());
         }
-        return queryClient
-                .queryAll(query)
+        return coverage.queryAll(query, type -> true)
+                .withGapsAsMissing()
                 .sorted(Comparator.comparing(
                         row -> Instant.parse(row.path("since").asText())));
     }

@@ -17,10 +17,12 @@ import dev.muster.runtime.health.Metric;
 import dev.muster.runtime.health.SubscriptionCounts;
 import dev.muster.runtime.overload.OverloadCounts;
 import dev.muster.runtime.store.NodeStore;
+import dev.muster.runtime.store.StoreReaders;
 import dev.muster.runtime.tls.NodeCertificates;
 import dev.muster.runtime.web.EventStream;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.ShardingCounters;
+import dev.muster.sharding.bridge.startup.InheritedWork;
 import dev.muster.sharding.cluster.placement.ShardMoveStats;
 import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.sharding.foundation.threads.EntityThreads;
@@ -39,6 +41,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /** Reads the metrics of a node and its features. */
 public final class NodeMetrics {
@@ -108,6 +111,8 @@ public final class NodeMetrics {
     }
 
     private void addWorkflowMetrics() {
+        // The next scrape includes the stuck workflows of shards that have just arrived.
+        CompletableFuture<?> unused = InheritedWork.of(node.system()).check(() -> StoreReaders.openView(node.system()));
         SortedMap<String, Integer> stuck = node.sharding().stuckWorkflows();
         add(
                 "muster_workflows_stuck",

@@ -82,6 +82,10 @@ public final class StoredEntityInspector {
         return new CommittedStates(typeContext);
     }
 
+    public boolean isPersistent() {
+        return protocol.isPersistent();
+    }
+
     public boolean isEventSourced() {
         return protocol.isEventSourced();
     }

@@ -8,6 +8,7 @@ import dev.muster.sharding.workflow.saga.SagaProgress;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * One stored workflow.
@@ -29,6 +30,15 @@ public record StoredWorkflow(
     /** Decodes a value from the durable state store. Returns empty if it is unreadable and does not count as stuck. */
     public static Optional<StoredWorkflow> decode(
             StoredEntityInspector inspector, WorkflowGraph graph, String id, Object stored) {
+        return decode(
+                inspector,
+                name -> graph.steps().stream().anyMatch(step -> step.name().equals(name)),
+                id,
+                stored);
+    }
+
+    public static Optional<StoredWorkflow> decode(
+            StoredEntityInspector inspector, Predicate<String> isDeclaredStep, String id, Object stored) {
         WorkflowState<?> state;
         try {
             state = (WorkflowState<?>) inspector.decodeState(id, stored);
@@ -37,9 +47,7 @@ public record StoredWorkflow(
                     .findUnreadableStatus(stored, unreadable)
                     .map(stuck -> new StoredWorkflow(id, stuck, false, false, List.of(), List.of(), false));
         }
-        WorkflowStatus status = WorkflowStatuses.statusOf(
-                state,
-                name -> graph.steps().stream().anyMatch(step -> step.name().equals(name)));
+        WorkflowStatus status = WorkflowStatuses.statusOf(state, isDeclaredStep);
         return Optional.of(new StoredWorkflow(
                 id,
                 status,

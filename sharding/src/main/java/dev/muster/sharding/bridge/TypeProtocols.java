@@ -159,7 +159,7 @@ public final class TypeProtocols {
             }
         }
         definition.warnAboutUndeclaredRetries();
-        return new WorkflowType(type.type(), definition.stepNames());
+        return new WorkflowType(type.type(), definition.stepNames(), definition.longestBackoff());
     }
 
     private static EntityBehavior instantiate(EntityType<?> type) {

@@ -254,6 +254,10 @@ public final class StepDefinition<P, R> implements StepOptions<P, R> {
         return next == null && !choices.isEmpty() && choices.size() >= signals.size();
     }
 
+    Duration firstBackoff() {
+        return firstBackoff;
+    }
+
     StepPolicy toPolicy() {
         String successor = lacksOwnSuccessor() ? choices.get(0) : next;
         return new StepPolicy(

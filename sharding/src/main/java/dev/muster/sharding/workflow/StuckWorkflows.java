@@ -8,10 +8,11 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
- * The stuck workflows of one node. A workflow renews its entry when it is activated and after each failed attempt, so
- * an entry that expires belongs to a workflow that has moved and is listed elsewhere. Thread safe.
+ * The stuck workflows of one node. A workflow renews its entry when it is activated and after each failed attempt, and
+ * loses it when its shard stops on this node. Thread safe.
  */
 public final class StuckWorkflows {
     /** The maximum number of workflows in the list. Further ones are not listed. */
@@ -19,6 +20,9 @@ public final class StuckWorkflows {
 
     @GuardedBy("this")
     private final SortedMap<EntityName, Entry> entries = new TreeMap<>();
+
+    @GuardedBy("this")
+    private boolean hasOverflowed;
 
     private final StepResults stepResults = new StepResults();
 
@@ -29,7 +33,38 @@ public final class StuckWorkflows {
         removeExpired(now);
         if (entries.size() < MAX_ENTRIES || entries.containsKey(workflow)) {
             entries.put(workflow, new Entry(status, now.plus(timeToLive)));
+        } else {
+            hasOverflowed = true;
         }
+    }
+
+    /** Returns true once if workflows were left out and half of the list is free again, so that they can be added. */
+    public synchronized boolean takeOverflow() {
+        if (!hasOverflowed || entries.size() > MAX_ENTRIES / 2) {
+            return false;
+        }
+        hasOverflowed = false;
+        return true;
+    }
+
+    /** Lists a workflow that has not listed itself, and returns whether it was absent. */
+    public synchronized boolean addIfAbsent(
+            EntityName workflow, WorkflowStatus status, Instant now, Duration timeToLive) {
+        boolean isAbsent = !entries.containsKey(workflow);
+        if (isAbsent) {
+            add(workflow, status, now, timeToLive);
+        }
+        return isAbsent;
+    }
+
+    /** Reverts {@link #addIfAbsent}, unless the workflow has replaced that entry. */
+    @SuppressWarnings("ReferenceEquality") // A renewed entry may have an equal status.
+    public synchronized void removeUnlessRenewed(EntityName workflow, WorkflowStatus added) {
+        entries.computeIfPresent(workflow, (name, entry) -> entry.status() == added ? null : entry);
+    }
+
+    synchronized void removeIf(Predicate<EntityName> filter) {
+        entries.keySet().removeIf(filter);
     }
 
     public synchronized void remove(EntityName workflow) {

@@ -11,11 +11,13 @@ import dev.muster.sharding.spi.DeclaredAction;
 import dev.muster.sharding.spi.SignalCase;
 import dev.muster.sharding.spi.StepOptions;
 import dev.muster.sharding.spi.WorkflowSteps;
+import dev.muster.sharding.workflow.saga.Saga;
 import dev.muster.sharding.workflow.saga.StepEdges;
 import dev.muster.sharding.workflow.saga.StepGraph;
 import dev.muster.sharding.workflow.saga.StepPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,6 +25,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -95,15 +98,24 @@ public final class WorkflowDefinition<P> implements WorkflowSteps<P> {
 
     /** Returns the rate limits of all steps, branches and compensations. */
     public List<RateLimit> limits() {
-        return steps.values().stream()
-                .flatMap(step -> {
-                    Branches<P> branches = step.branches();
-                    return Stream.concat(
-                            Stream.of(step), branches == null ? Stream.of() : branches.declared().stream());
-                })
+        return stepsAndBranches()
                 .flatMap(step -> Stream.of(step.limit(false), step.limit(true)))
                 .filter(Objects::nonNull)
                 .toList();
+    }
+
+    /** Returns the longest pause between two attempts of any step or branch. */
+    public Duration longestBackoff() {
+        return stepsAndBranches()
+                .map(StepDefinition::firstBackoff)
+                .reduce(Saga.MAX_BACKOFF, BinaryOperator.maxBy(Comparator.naturalOrder()));
+    }
+
+    private Stream<StepDefinition<P, ?>> stepsAndBranches() {
+        return steps.values().stream().flatMap(step -> {
+            Branches<P> branches = step.branches();
+            return Stream.concat(Stream.of(step), branches == null ? Stream.of() : branches.declared().stream());
+        });
     }
 
     @Nullable

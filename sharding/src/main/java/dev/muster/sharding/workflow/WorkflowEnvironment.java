@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.limit.RateLimits;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The services that workflows need from their host, in addition to those of every entity. */
@@ -45,5 +46,11 @@ public interface WorkflowEnvironment extends EntityEnvironment, RateLimits.Host 
     @Override
     default void onReadableAgain(EntityName entity) {
         stuckWorkflows().remove(entity);
+    }
+
+    /** Only the next owner learns of a repair, so an entry that stayed here would outlast it. */
+    @Override
+    default void onShardStopped(Predicate<EntityName> isInShard) {
+        stuckWorkflows().removeIf(isInShard);
     }
 }

@@ -7,6 +7,7 @@ import dev.muster.sharding.foundation.codec.WireCodec;
 import dev.muster.sharding.foundation.protocol.ProcessType;
 import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.workflow.saga.WorkflowState;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -26,13 +27,15 @@ public final class WorkflowType implements ProcessType {
 
     private final Class<?> workflowClass;
     private final List<String> steps;
+    private final Duration longestBackoff;
 
     /** Created on first use, which is after the class has been validated. */
     private volatile @Nullable PlanCodec planCodec;
 
-    public WorkflowType(Class<?> workflowClass, List<String> steps) {
+    public WorkflowType(Class<?> workflowClass, List<String> steps, Duration longestBackoff) {
         this.workflowClass = workflowClass;
         this.steps = steps;
+        this.longestBackoff = longestBackoff;
     }
 
     public static JavaType planTypeOf(Class<?> workflowClass) {
@@ -48,6 +51,10 @@ public final class WorkflowType implements ProcessType {
         String subject = EntitySchema.subjectOf(line);
         return line.endsWith(" state Workflow.Run")
                 || (subject.contains(" Workflow.") && !subject.endsWith(" " + START_REQUEST));
+    }
+
+    public Duration longestBackoff() {
+        return longestBackoff;
     }
 
     PlanCodec planCodec() {

@@ -58,7 +58,7 @@ final class ClusterCommands {
                 names = "--strict",
                 description =
                         "Also exits with 1 if a workflow is stuck, a consumer is stalled, a message is overdue or a "
-                                + "view has a problem.")
+                                + "view has a problem, and with 5 if that is not known yet.")
         private boolean isStrict;
 
         /** A count in each member's row, and the command that shows the details. */
@@ -83,8 +83,9 @@ final class ClusterCommands {
                                     .valueStream()
                                     .map(view -> ViewsCommand.describeProblems(view) + "; run: muster ctl views"))
                     .toList();
+            JsonNode unchecked = status.path("unchecked");
             CtlExitCode exitCode = ctl.printResult(status, () -> {
-                ctl.terminal().printLine(formatHeadline(status, !problems.isEmpty()));
+                ctl.terminal().printLine(formatHeadline(status, !problems.isEmpty(), isStrict && !unchecked.isEmpty()));
                 ctl.terminal().printTable(rows, COLUMNS);
                 OverloadTable.print(ctl.terminal(), rows);
                 if (!problems.isEmpty()) {
@@ -99,14 +100,18 @@ final class ClusterCommands {
                             .warn(
                                     row.path("member").asText()
                                             + " runs a release that does not count stuck workflows, stalled consumers or overdue messages"));
+            unchecked.forEach(gap -> ctl.terminal()
+                    .warn("the counts may be too low: " + gap.path("member").asText() + " "
+                            + gap.path("reason").asText()));
             if (!status.path("healthy").asBoolean() || (isStrict && !problems.isEmpty())) {
                 return CtlExitCode.FAILURE;
             }
-            return isStrict && !uncounted.isEmpty() ? CtlExitCode.INCOMPLETE : exitCode;
+            return isStrict && !(uncounted.isEmpty() && unchecked.isEmpty()) ? CtlExitCode.INCOMPLETE : exitCode;
         }
 
-        private static String formatHeadline(JsonNode status, boolean needsAttention) {
-            String healthy = needsAttention ? " is healthy but NEEDS ATTENTION: " : " is healthy: ";
+        private static String formatHeadline(JsonNode status, boolean needsAttention, boolean isIncomplete) {
+            String withoutProblems = isIncomplete ? " is ready, but its problems are UNKNOWN: " : " is healthy: ";
+            String healthy = needsAttention ? " is healthy but NEEDS ATTENTION: " : withoutProblems;
             JsonNode rows = status.path("rows");
             long readyCount = rows.valueStream()
                     .filter(row -> row.path("ready").asBoolean())

@@ -256,6 +256,20 @@ class CtlTest {
     }
 
     @Test
+    void strict_status_does_not_report_health_while_shards_are_unchecked() {
+        body = """
+                {"cluster":"shop","healthy":true,"rows":[{"member":"a:1","ready":true,"stuckWorkflows":0}],
+                 "unchecked":[{"member":"3 shards of Order","reason":"did not report yet"}]}""";
+
+        CtlRun run = CtlRun.at(url, "status", "--strict");
+
+        assertThat(run.out()).contains("UNKNOWN").doesNotContain("healthy");
+        assertThat(run.err()).contains("3 shards of Order did not report yet");
+        assertThat(run.code()).isEqualTo(5);
+        assertThat(CtlRun.at(url, "status").code()).isZero();
+    }
+
+    @Test
     void status_names_a_member_that_reports_no_counts() {
         body = "{\"cluster\":\"shop\",\"healthy\":true,\"rows\":[{\"member\":\"a:1\",\"ready\":true}]}";
 

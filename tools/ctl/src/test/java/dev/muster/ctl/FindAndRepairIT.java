@@ -67,6 +67,11 @@ class FindAndRepairIT {
                 run -> assertThat(run.column("member")).hasSize(100).contains(third.address()));
 
         third.kill();
+        eventually("members --json", 0, run -> assertThat(run.column("address")).hasSize(2));
+        eventually("workflows --stuck --json", 1, run -> {
+            assertThat(run.json().path("missing")).isEmpty();
+            assertThat(run.column("id")).containsExactlyInAnyOrderElementsOf(IDS);
+        });
         third.restart();
         cluster.awaitAllUp();
         url = third.call(node -> node.webAddress().toString());

@@ -46,6 +46,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
     private static final Duration TICK = Duration.ofMillis(5);
 
+    private final EntityRegion region;
     private final ShardRouter router;
     private final ShardingNode node;
     private final String typeName;
@@ -120,6 +121,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
     }
 
     private ShardOwnerActor(EntityRegion region) {
+        this.region = region;
         this.router = region.router(ShardId.parse(getSelf().path().name()));
         this.node = region.node();
         this.typeName = region.typeContext().typeName();
@@ -210,6 +212,10 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         router.detachHost(host);
         router.onShardStopped();
         node.cluster().awaitEntities(host.stop());
+        region.typeContext()
+                .environment()
+                .onShardStopped(entity -> entity.type().equals(typeName)
+                        && region.router(entity.id()).equals(router));
         applyOutputs(ownership.onStopped());
         node.runningShards().remove(typeName, host);
     }

@@ -8,6 +8,7 @@ import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import dev.muster.sharding.foundation.watch.EventHistory;
 import java.time.Instant;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,9 @@ public interface EntityEnvironment {
 
     /** Reports that an entity whose stored data was unreadable has started. */
     default void onReadableAgain(EntityName entity) {}
+
+    /** Reports that a shard has stopped on this node, together with its entities. */
+    default void onShardStopped(Predicate<EntityName> isInShard) {}
 
     /**
      * Reports that the entity's code has thrown or that the entity could not start, before it restarts. A node only

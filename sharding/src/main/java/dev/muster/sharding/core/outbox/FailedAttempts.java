@@ -107,6 +107,10 @@ public final class FailedAttempts {
         return items == null ? null : items.get(key);
     }
 
+    public boolean contains(String entityId) {
+        return itemsByEntity.containsKey(entityId);
+    }
+
     public Stream<OverdueItem> stream() {
         return itemsByEntity.values().stream().flatMap(items -> items.values().stream());
     }

@@ -54,6 +54,7 @@ public final class ShardHost {
     private final DeliveryProgress deliveryProgress;
     private final Activation.Host activationHost;
     private final long epoch;
+    private final long startedAtMillis;
     private final ActorRef ownerActor;
     private final ConcurrentHashMap<String, Activation> activations = new ConcurrentHashMap<>();
     private volatile Runnable onStopped = () -> {};
@@ -82,6 +83,7 @@ public final class ShardHost {
                         SelfPassivation.TYPE));
         this.activationHost = new Activation.Host(shard, this::onActivationClosed);
         this.epoch = epoch;
+        this.startedAtMillis = entities.platform().currentTimeMillis();
         this.ownerActor = ownerActor;
     }
 
@@ -119,6 +121,15 @@ public final class ShardHost {
     /** Returns the entities with unanswered outbox messages, whether or not they are active. */
     public Collection<UnansweredMessages> unanswered() {
         return deliveryProgress.unanswered();
+    }
+
+    /** Returns whether a message or reminder of an entity has failed since the shard came to this node. */
+    public boolean hasFailedAttempt(String entityId) {
+        return deliveryProgress.failedAttempts().contains(entityId);
+    }
+
+    public long startedAtMillis() {
+        return startedAtMillis;
     }
 
     public long epoch() {

@@ -51,7 +51,7 @@ public final class Saga {
     public static final int MAX_REASON_LENGTH = WorkflowRuntime.MAX_REASON_LENGTH;
 
     /** Shorter than the default retention of idempotency keys, so that an entity still recognizes the next attempt. */
-    private static final Duration MAX_BACKOFF = Duration.ofMinutes(30);
+    public static final Duration MAX_BACKOFF = Duration.ofMinutes(30);
 
     private final StepGraph graph;
     private SagaPhase phase;
