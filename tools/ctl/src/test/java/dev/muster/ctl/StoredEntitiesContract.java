@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -59,6 +60,38 @@ abstract class StoredEntitiesContract {
         if (node != null) {
             node.close();
         }
+    }
+
+    @Test
+    void memory_names_the_largest_entity() {
+        node.entity(Cart.class, "large").await(new Cart.Add("x".repeat(100_000)));
+
+        await().atMost(Shop.PATIENCE).untilAsserted(() -> {
+            CtlRun run = run("memory");
+            assertThat(run.out()).containsPattern("SIZE +MEMBER +TYPE +ID\\R *\\S+iB +\\S+ +Cart +large");
+            assertThat(run.code()).isZero();
+        });
+    }
+
+    @Test
+    void slow_names_an_entity_that_waits_for_the_store() {
+        AtomicBoolean isLoaded = new AtomicBoolean(true);
+        CompletableFuture<Void> load = CompletableFuture.runAsync(() -> {
+            while (isLoaded.get()) {
+                node.entity(Price.class, "loaded").await(new Price.Put(BigDecimal.valueOf(System.nanoTime())));
+            }
+        });
+
+        try {
+            await().atMost(Shop.PATIENCE).untilAsserted(() -> {
+                CtlRun run = run("slow");
+                assertThat(run.out()).contains("STORE-MS", "STORE-%").containsPattern("Price +loaded");
+                assertThat(run.code()).isZero();
+            });
+        } finally {
+            isLoaded.set(false);
+        }
+        load.join();
     }
 
     @Test

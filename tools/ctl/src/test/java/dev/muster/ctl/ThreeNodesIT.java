@@ -64,6 +64,7 @@ class ThreeNodesIT {
         expect("locks --json", 0, run -> assertThat(run.column("name")).containsExactly("of-n2", "of-n3", "of-n3"));
         expect("hot Bell --limit 2 --json", 0, hasRowsOf(second, third));
         expect("workflows --stuck", 1, "no address for n2", "no address for n3");
+        expect("memory --json", 0, hasRowsOf(first, second, third));
         expect(
                 "shards Cart --json",
                 0,
@@ -100,6 +101,8 @@ class ThreeNodesIT {
                 () -> expect("hot Bell", 5, second.address(), silent),
                 () -> expect(
                         "decisions", 5, "no member has been downed, according to the members that responded", silent),
+                () -> expect("memory", 5, second.address(), silent),
+                () -> expect("slow", 5, silent),
                 () -> expect("locks", 5, "of-n2", "waits", silent),
                 () -> expect("workflows --stuck", 1, "no address for n2", silent),
                 () -> expect("log debug com.example", 5, second.address(), "DEBUG", silent),
@@ -129,7 +132,7 @@ class ThreeNodesIT {
         expect("shards", 0, first.address(), second.address());
         expect("hot Bell --json", 0, hasRowsOf(second));
         expect("locks --json", 0, run -> assertThat(run.column("waitsFor")).containsExactly("null", "null"));
-        expect("workflows --stuck", 1, "no address for n2");
+        expect("workflows --stuck", 1, "no address for n2", "no address for n3");
         expect("entity Cart " + onThird, 0, "\"last\" : \"tea\"");
         expect("events Cart --since 1h", 0, onThird + " #1");
         expect("journal size", 0, "journal.db] uses");
