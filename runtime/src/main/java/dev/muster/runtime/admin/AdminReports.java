@@ -17,6 +17,7 @@ public final class AdminReports {
 
     private final MessageEndpoints messages;
     private final WorkflowEndpoints workflows;
+    private final EntityEndpoints entities;
 
     private final AdminRoutes routes;
     private final MemberQueryClient queryClient;
@@ -27,7 +28,9 @@ public final class AdminReports {
         this.cluster = new ClusterEndpoints(node);
 
         this.messages = new MessageEndpoints(node);
-        this.workflows = new WorkflowEndpoints(node, types, new AdminStoreReads(node.system()));
+        AdminStoreReads reads = new AdminStoreReads(node.system());
+        this.workflows = new WorkflowEndpoints(node, types, reads);
+        this.entities = new EntityEndpoints(node.system(), types, reads);
 
         this.routes = new AdminRoutes(node, hooks);
         this.queryClient = new MemberQueryClient(node.system());
@@ -36,6 +39,16 @@ public final class AdminReports {
     /** Returns the response of {@code /muster/workflows/stuck}. */
     public JsonNode queryStuckWorkflows() {
         return AdminJson.toTree(cluster.queryStuckWorkflows(UNFILTERED));
+    }
+
+    /** Returns the response of {@code /muster/shards}. */
+    public JsonNode queryShards() {
+        return AdminJson.toTree(cluster.queryShards(UNFILTERED));
+    }
+
+    /** Returns the fields {@code rows} and {@code missing} of {@code /muster/status}. */
+    public JsonNode queryReadiness() {
+        return AdminJson.toTree(cluster.queryReadiness());
     }
 
     /** Returns the response of {@code /muster/messages}. */
@@ -53,8 +66,12 @@ public final class AdminReports {
         return AdminJson.toTree(workflows.graph(new WebRequest("GET", "/", Map.of(), Map.of("type", type), "")));
     }
 
-    /** Returns the handler of {@code /muster/workflows/show}. Its route must require the token. */
-    public Handler workflowHandler() {
-        return routes.jsonHandler(workflows::show);
+    /** Returns the handlers of the admin routes that look something up, by name. Their routes must require the token. */
+    public Map<String, Handler> lookupHandlers() {
+        return Map.of(
+                "workflow", routes.jsonHandler(workflows::show),
+                "workflows", routes.jsonHandler(workflows::list),
+                "where", routes.jsonHandler(cluster::locateEntity),
+                "entity", routes.jsonHandler(entities::inspectEntity));
     }
 }

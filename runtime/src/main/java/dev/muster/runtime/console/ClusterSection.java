@@ -22,6 +22,7 @@ import java.util.TreeMap;
  * @param tickMillis the same moment on a monotonic clock; comparable only within one {@code run}
  * @param run identifies this process among those that have used the same address
  * @param features the optional features that this node uses, which decide the panels that are shown
+ * @param types the names of the application's entity types
  * @param faults the failing readiness checks, which {@code /ready} also shows without a token
  * @param latencies the latencies of asks from this node, by entity type; they are in this frequently refreshed section
  *     because asks are timed only while the latencies are polled often
@@ -34,6 +35,7 @@ record ClusterSection(
         String run,
         String name,
         List<String> features,
+        List<String> types,
         Self self,
         List<Readiness.Fault> faults,
         Totals totals,
@@ -53,7 +55,7 @@ record ClusterSection(
 
     record AskLatency(double medianMillis, double p99Millis) {}
 
-    static ClusterSection capture(NodeServices node, List<String> features) {
+    static ClusterSection capture(NodeServices node, List<String> features, List<String> types) {
         List<AdminViews.MemberRow> members = AdminViews.memberRows(node.membership());
         MembershipHealth health = node.membership().health();
         List<Decision> decisions = node.membership().decisions();
@@ -63,6 +65,7 @@ record ClusterSection(
                 node.self().node().toString(),
                 node.settings().clusterName(),
                 features,
+                types,
                 new Self(
                         node.self().node().address(),
                         node.lease().isValid(),
@@ -129,6 +132,7 @@ record ClusterSection(
                 run,
                 name,
                 features,
+                types,
                 self,
                 faults,
                 totals,

@@ -47,6 +47,8 @@ public final class ConsoleRoutes {
             "layout.js",
             "graph.js",
             "workflow.js",
+            "lookup.js",
+            "usage.js",
             "connection.js",
             "icon.svg");
 
@@ -61,6 +63,8 @@ public final class ConsoleRoutes {
     private final ConsoleSnapshotCache snapshotCache;
     private final PictureCache pictureCache;
     private final AdminReports reports;
+    private final NodeServices node;
+    private final List<String> typeNames;
     private final Set<String> workflowTypes;
     private final Map<String, Supplier<ConsoleSection>> featureReports;
 
@@ -73,6 +77,9 @@ public final class ConsoleRoutes {
         ShardAllocationReader allocationReader = new ShardAllocationReader(node.system());
         List<EntityType<?>> applicationTypes =
                 types.stream().filter(ConsoleRoutes::isApplicationType).toList();
+        this.node = node;
+        this.typeNames =
+                applicationTypes.stream().map(EntityType::name).sorted().toList();
         this.workflowTypes = types.stream()
                 .filter(type -> Workflow.class.isAssignableFrom(type.type()))
                 .map(EntityType::name)
@@ -85,8 +92,7 @@ public final class ConsoleRoutes {
             features.add("consumers");
         }
         this.snapshotCache = new ConsoleSnapshotCache(Map.of(
-                "cluster", () -> ClusterSection.capture(node, features),
-                "shards", () -> ShardsSection.capture(allocationReader, applicationTypes, shards),
+                "cluster", () -> ClusterSection.capture(node, features, typeNames),
                 "entities", () -> EntitiesSection.capture(sharding, types),
                 "presence", () -> PresenceSection.capture(node.crdts())));
         Map<String, Supplier<RingPicture>> rings = new TreeMap<>();
@@ -136,9 +142,16 @@ public final class ConsoleRoutes {
                 () -> ProblemReport.ofOverdueMessages(reports.queryOverdueMessages(), workflowTypes));
         featureReports.forEach((name, report) -> addReportRoutes(routes, name, report));
         addReportRoutes(routes, "subscriptions", () -> SubscriptionReport.of(reports.querySubscriptions()));
-        routes.withToken()
-                .get("/console/full/workflow-types", request -> WebResponse.json(describeWorkflowTypes()))
-                .get("/console/full/workflow", reports.workflowHandler());
+        addReportRoutes(routes, "readiness", () -> ReadinessReport.of(reports.queryReadiness()));
+        addReportRoutes(
+                routes,
+                "shards",
+                () -> ShardsSection.of(
+                        reports.queryShards(),
+                        typeNames,
+                        node.settings().hosting().shards()));
+        routes.withToken().get("/console/full/workflow-types", request -> WebResponse.json(describeWorkflowTypes()));
+        reports.lookupHandlers().forEach((name, handler) -> routes.withToken().get("/console/full/" + name, handler));
     }
 
     private String describeWorkflowTypes() {
@@ -148,14 +161,20 @@ public final class ConsoleRoutes {
     }
 
     /** Reports query other members, so they are separate from the state document, which must never wait for those. */
-    private static void addReportRoutes(Routes routes, String name, Supplier<ConsoleSection> query) {
-        SharedReport report = new SharedReport(query, System::nanoTime);
+    private void addReportRoutes(Routes routes, String name, Supplier<ConsoleSection> query) {
+        SharedReport report = new SharedReport(query, this::describeMembers, System::nanoTime);
         routes.get(
                 "/console/" + name, request -> WebResponse.json(report.current().redacted()));
         routes.withToken()
                 .get(
                         "/console/full/" + name,
                         request -> WebResponse.json(report.current().full()));
+    }
+
+    private List<String> describeMembers() {
+        return node.membership().members().stream()
+                .map(member -> member.node() + " " + member.status() + " " + member.isReachable())
+                .toList();
     }
 
     private static void addDataRoutes(Routes routes, String pathPrefix, Supplier<String> document) {

@@ -16,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param total the number of problems, including those that are not listed
  * @param problems the {@value #MAX_PROBLEMS} oldest problems
- * @param missing the members or consumer shares that did not report, so that the total may be too low
+ * @param missing the members, shards or consumer shares that did not report, so that the total may be too low
+ * @param paused the names of the consumers that are paused
  */
-public record ProblemReport(int total, List<Problem> problems, List<String> missing) implements ConsoleSection {
+public record ProblemReport(int total, List<Problem> problems, List<String> missing, List<String> paused)
+        implements ConsoleSection {
     static final int MAX_PROBLEMS = 20;
 
     /**
@@ -66,39 +68,44 @@ public record ProblemReport(int total, List<Problem> problems, List<String> miss
     public static ProblemReport ofStalledConsumers(JsonNode response) {
         List<Problem> problems = new ArrayList<>();
         List<String> missing = new ArrayList<>();
+        List<String> paused = new ArrayList<>();
         for (JsonNode consumer : response.path("rows")) {
             String name = text(consumer, "name");
             for (JsonNode share : consumer.path("failures")) {
                 String activity = describeStalledShare(share, text(consumer, "type"));
                 problems.add(new Problem(name, since(share), new Details("", false, activity, text(share, "reason"))));
             }
+            if (consumer.path("paused").asBoolean()) {
+                paused.add(name);
+            }
             int missingShares = consumer.path("missingShares").size();
             if (missingShares > 0) {
                 missing.add(formatCount(missingShares, "share") + " of " + name);
             }
         }
-        return keepOldest(problems, 0, missing);
+        return keepOldest(problems, 0, missing, paused);
     }
 
     private static ProblemReport ofMemberRows(JsonNode response, Function<JsonNode, Details> toDetails) {
         List<Problem> problems = new ArrayList<>();
         Set<List<String>> seen = new HashSet<>();
         for (JsonNode row : response.path("rows")) {
-            // For a while after a shard has moved, both its old and its new owner report the same problem.
+            // During a move, both the old and the new owner of a shard may report the same problem.
             if (seen.add(List.of(text(row, "type"), text(row, "id"), text(row, "key")))) {
                 problems.add(new Problem(text(row, "type"), since(row), toDetails.apply(row)));
             }
         }
         List<String> missing = response.path("missing").findValuesAsText("member");
-        return keepOldest(problems, response.path("omitted").asInt(), missing);
+        return keepOldest(problems, response.path("omitted").asInt(), missing, List.of());
     }
 
-    private static ProblemReport keepOldest(List<Problem> problems, int omitted, List<String> missing) {
+    private static ProblemReport keepOldest(
+            List<Problem> problems, int omitted, List<String> missing, List<String> paused) {
         List<Problem> oldest = problems.stream()
                 .sorted(Comparator.comparingLong(Problem::since))
                 .limit(MAX_PROBLEMS)
                 .toList();
-        return new ProblemReport(problems.size() + omitted, oldest, missing);
+        return new ProblemReport(problems.size() + omitted, oldest, missing, paused);
     }
 
     private static String describeOverdueItem(JsonNode row) {
@@ -137,6 +144,6 @@ public record ProblemReport(int total, List<Problem> problems, List<String> miss
         List<Problem> withoutDetails = problems.stream()
                 .map(problem -> new Problem(problem.subject(), problem.since(), null))
                 .toList();
-        return new ProblemReport(total, withoutDetails, missing);
+        return new ProblemReport(total, withoutDetails, missing, paused);
     }
 }

@@ -1,53 +1,56 @@
 package dev.muster.runtime.console;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.muster.runtime.feature.ConsoleSection;
-import dev.muster.runtime.pekko.ShardAllocationReader;
-import dev.muster.sharding.EntityType;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.SortedMap;
 
 /**
- * The console section about shard ownership across the cluster.
+ * The shards that run on each member, condensed from the response that {@code muster ctl shards} prints.
  *
- * @param at when the data was captured, in epoch milliseconds
  * @param shards the number of shards per entity type
  * @param types the first {@value #MAX_TYPES} entity types in name order
  * @param unlisted the number of further types
+ * @param missing the members that did not report
  */
-record ShardsSection(long at, int shards, List<TypeOwnership> types, int unlisted) implements ConsoleSection {
+record ShardsSection(int shards, List<TypeOwnership> types, int unlisted, List<String> missing)
+        implements ConsoleSection {
     static final int MAX_TYPES = 30;
     static final int MAX_OWNERS = 6;
 
     /**
      * The owners of the shards of one entity type.
      *
-     * @param known whether this node could read the coordinator's state
      * @param owners the {@value #MAX_OWNERS} members with the most shards, sorted by address
      * @param otherOwners the number of further members that own shards
      * @param otherShards the total number of shards on those further members
      */
-    record TypeOwnership(String name, boolean known, List<Owner> owners, int otherOwners, int otherShards) {}
+    record TypeOwnership(String name, List<Owner> owners, int otherOwners, int otherShards) {}
 
     record Owner(String address, int shards) {}
 
-    static ShardsSection capture(ShardAllocationReader allocationReader, List<EntityType<?>> types, int shards) {
-        List<String> names =
-                types.stream().map(EntityType::name).sorted().limit(MAX_TYPES).toList();
-        Map<String, SortedMap<String, List<Integer>>> allocations = allocationReader.readAllocations(names);
-        List<TypeOwnership> listed = names.stream()
-                .map(name -> Optional.ofNullable(allocations.get(name))
-                        .map(shardsByOwner -> summarizeType(name, shardsByOwner))
-                        .orElseGet(() -> new TypeOwnership(name, false, List.of(), 0, 0)))
+    static ShardsSection of(JsonNode response, List<String> types, int shards) {
+        List<TypeOwnership> listed = types.stream()
+                .limit(MAX_TYPES)
+                .map(name -> summarizeType(
+                        name,
+                        response.path("rows")
+                                .valueStream()
+                                .filter(row -> row.path("type").asText().equals(name))
+                                .map(row -> new Owner(
+                                        row.path("member").asText(),
+                                        row.path("shards").asInt()))
+                                .toList()))
                 .toList();
-        return new ShardsSection(System.currentTimeMillis(), shards, listed, types.size() - names.size());
+        return new ShardsSection(
+                shards,
+                listed,
+                types.size() - listed.size(),
+                response.path("missing").findValuesAsText("member"));
     }
 
-    static TypeOwnership summarizeType(String name, SortedMap<String, List<Integer>> shardsByOwner) {
-        List<Owner> all = shardsByOwner.entrySet().stream()
-                .map(entry -> new Owner(entry.getKey(), entry.getValue().size()))
+    static TypeOwnership summarizeType(String name, List<Owner> owners) {
+        List<Owner> all = owners.stream()
                 .filter(owner -> owner.shards() > 0)
                 .sorted(Comparator.comparingInt(Owner::shards).reversed())
                 .toList();
@@ -58,7 +61,6 @@ record ShardsSection(long at, int shards, List<TypeOwnership> types, int unliste
                 .toList();
         return new TypeOwnership(
                 name,
-                true,
                 first,
                 others.size(),
                 others.stream().mapToInt(Owner::shards).sum());

@@ -53,7 +53,7 @@ function showPicture({ membership, ring: allocation }) {
   numberMembers(members.map((member) => member.address));
   const lease = leaseTrend.addLease(leaseMillis);
   const nodes = members.map((member) => {
-    const [tone, status] = member.self && leaseMillis === 0 ? ["bad", "no lease"] : memberStatus(member);
+    const [tone, status] = member.self && leaseMillis === 0 ? ["bad", "no lease"] : memberCondition(member);
     return {
       address: member.address,
       ...styleOf(member.address),

@@ -32,12 +32,14 @@ function reconnect() {
     showConnection("paused", "Paused");
   } else {
     receiveUpdates(subscription.signal);
+    watchReport("readiness", subscription.signal, showReadiness);
     watchProblems(subscription.signal);
     watchSubscriptions(subscription.signal);
     watchEntityViews(subscription.signal);
   }
   watchWorkflow();
   watchPicture();
+  watchOpenTab();
 }
 
 /** Passes a document to `show` at an interval, or the failure to `showFailure`, until `signal` is aborted. */
@@ -201,5 +203,6 @@ element("unlock").addEventListener("submit", (event) => {
 });
 
 document.addEventListener("visibilitychange", reconnect);
+setInterval(judgeReports, 1000);
 showTabs();
 reconnect();

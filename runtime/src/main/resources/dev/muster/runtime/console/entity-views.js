@@ -8,10 +8,9 @@ function watchEntityViews(signal) {
 function showEntityViews({ total, views, missing }) {
   revealPanel("views", total);
   countProblems("views", views.filter((view) => view.problems.length).length);
-  setText("views-total", `${formatNumber(total)} ${describeScope(missing)}`);
   setChildren("views", views.map(toViewRow));
   setChildren("views-problems", views.filter((view) => view.problems.length).map(toViewProblemRow));
-  showCompleteness("views", missing, total > views.length ? `and ${formatNumber(total - views.length)} more` : "");
+  showCompleteness("views", missing, total > views.length ? `and ${formatNumber(total - views.length)} more` : "", formatNumber(total));
 }
 
 function toViewRow({ name, type, state, lagMillis, failedEntities, worker, problems }) {

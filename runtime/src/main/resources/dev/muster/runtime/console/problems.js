@@ -1,12 +1,17 @@
 // Renders the cluster-wide reports of stuck workflows, stalled consumers and overdue messages.
+// It also decides for every cluster-wide report whether it can be trusted, or is marked as old or incomplete.
 "use strict";
 
 const PROBLEM_POLL_MILLIS = 2000;
+const MAX_REPORT_AGE_MILLIS = 12000; // The node caches a report for 5 s, and a query may take 3 s more.
 const ALL_CLEAR_BY_REPORT = {
   "stuck-workflows": "No workflow is stuck.",
   "stalled-consumers": "No consumer is stalled.",
   "overdue-messages": "No message or reminder is overdue.",
 };
+
+const reports = new Map(); // For each watched report: atMillis, missing, noteIfComplete and failure.
+let clusterDoubt = ""; // Why no report can be complete at the moment.
 
 function watchProblems(signal) {
   for (const name of Object.keys(ALL_CLEAR_BY_REPORT)) {
@@ -15,41 +20,76 @@ function watchProblems(signal) {
 }
 
 function watchReport(name, signal, show) {
-  const showFailure = (failure) => showIncomplete(name, `Failed to update: ${describeFailure(failure)}.`);
-  poll(name, PROBLEM_POLL_MILLIS, signal, show, showFailure);
+  const report = reports.get(name) ?? { missing: [] };
+  reports.set(name, report);
+  const onReport = (content) => {
+    Object.assign(report, { atMillis: Date.now() - (content.ageMillis ?? 0), failure: "" });
+    show(content);
+  };
+  const onFailure = (failure) => {
+    report.failure = describeFailure(failure);
+    judgeReport(name);
+  };
+  judgeReport(name);
+  poll(name, PROBLEM_POLL_MILLIS, signal, onReport, onFailure);
+}
+
+/** Empties the panel of a report that is no longer requested, so that it does not reopen with old data. */
+function forgetReport(name) {
+  reports.delete(name);
+  [name, `${name}-entities`].filter(element).forEach((id) => setChildren(id, []));
+  markIncomplete(name, false);
+}
+
+function judgeReports() {
+  [...reports.keys()].forEach(judgeReport);
+}
+
+function judgeReport(name) {
+  const { atMillis, missing, noteIfComplete, failure } = reports.get(name);
+  const age = atMillis ? ` The last report is from ${formatTime(atMillis)}.` : "";
+  const doubt = [
+    failure && `Unknown: ${failure}.${age}`,
+    Date.now() - atMillis > MAX_REPORT_AGE_MILLIS && `Unknown: waiting for a new report.${age}`,
+    missing.length && `Incomplete: no report from ${truncate(missing.join(", "))}.`,
+    clusterDoubt && `Incomplete: ${clusterDoubt}.`,
+  ].find(Boolean);
+  markIncomplete(name, Boolean(doubt));
+  showProblemNote(name, doubt ? "bad" : "", doubt ?? noteIfComplete ?? "Waiting for the first report…");
+  if (element(`${name}-total`)) {
+    const scope = doubt ? "in the reports received" : "in the cluster";
+    setText(`${name}-total`, atMillis ? `${reports.get(name).total} ${scope}`.trim() : "");
+  }
 }
 
 function hideProblems() {
   for (const name of Object.keys(ALL_CLEAR_BY_REPORT)) {
     setChildren(name, []);
-    showProblemNote(name, "", "");
   }
 }
 
-function showProblems(name, { total, problems, missing }) {
-  revealPanel(name, total);
-  countProblems(name, total);
-  setText(`${name}-total`, total ? `${formatNumber(total)} ${describeScope(missing)}` : describeScope(missing));
-  element(`${name}-total`).className = total ? "bad" : "";
-  setChildren(name, problems.map(toProblemRow));
+function showProblems(name, { total, problems, missing, paused = [] }) {
+  const count = total + paused.length;
+  revealPanel(name, count);
+  countProblems(name, count);
+  element(`${name}-total`).className = count ? "bad" : "";
+  setChildren(name, [...paused.map(toPausedRow), ...problems.map(toProblemRow)]);
   const unlisted = total > problems.length ? `and ${formatNumber(total - problems.length)} more` : "";
-  showCompleteness(name, missing, total ? unlisted : ALL_CLEAR_BY_REPORT[name]);
+  showCompleteness(name, missing, total ? unlisted : ALL_CLEAR_BY_REPORT[name], count ? formatNumber(count) : "");
 }
 
-const describeScope = (missing) => (missing.length ? "in the reports received" : "in the cluster");
-
-function showCompleteness(name, missing, noteIfComplete) {
-  if (missing.length) {
-    showIncomplete(name, `Incomplete: no report from ${truncate(missing.join(", "))}.`);
-  } else {
-    markIncomplete(name, false);
-    showProblemNote(name, "", noteIfComplete);
-  }
+function showCompleteness(name, missing, noteIfComplete, total = "") {
+  Object.assign(reports.get(name), { missing, noteIfComplete, total });
+  judgeReport(name);
 }
 
-function showIncomplete(name, note) {
-  markIncomplete(name, true);
-  showProblemNote(name, "bad", note);
+function toPausedRow(consumer) {
+  return createElement(
+    "li",
+    "doubt",
+    createElement("span", "", `${consumer} `, createElement("span", "state", "is paused")),
+    createElement("small", "", "It handles no events until ", createElement("code", "", "muster ctl consumers resume")),
+  );
 }
 
 function showProblemNote(name, tone, text) {

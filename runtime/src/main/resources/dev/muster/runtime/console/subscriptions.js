@@ -19,10 +19,9 @@ function showSubscriptions({ subscribers, gaps, failedPolls, sources, missing })
   ];
   const toFact = ([label, value]) => createElement("div", "", createElement("dt", "", label), createElement("dd", "", value));
   revealPanel("subscriptions", sum(subscribers) || sum(gaps) || failedPolls);
-  setText("subscriptions-total", `${formatCount(sum(subscribers), "subscriber")} ${describeScope(missing)}`);
   setChildren("subscriptions-facts", facts.map(toFact));
   setChildren("subscriptions", sources.map(toSourceRow));
-  showCompleteness("subscriptions", missing, "");
+  showCompleteness("subscriptions", missing, "", formatCount(sum(subscribers), "subscriber"));
 }
 
 function toSourceRow({ kind, type, id, subscribers, isFailing, failure }) {

@@ -4,7 +4,7 @@
 const tabs = [...element("tabs").children];
 const panelOf = (tab) => element(tab.getAttribute("aria-controls"));
 const problemCounts = new Map();
-const usedPanels = new Set();
+const usedPanels = new Set(["readiness", "shards", "memory", "slow"]);
 const incompletePanels = new Set();
 
 /** Opens the tab that the URL's fragment names, or else the first. */
@@ -19,6 +19,7 @@ function showTabs() {
   }
   if (hasChanged) {
     watchPicture();
+    watchOpenTab();
   }
 }
 

@@ -7,6 +7,7 @@ const STALE_MILLIS = 5000;
 
 let lastState = null;
 let trends = {};
+let readiness = { unready: [], missing: [] };
 
 function showState(state) {
   const before = lastState?.cluster.run === state.cluster.run ? lastState.cluster : null;
@@ -20,7 +21,9 @@ function showState(state) {
   state.cluster.features?.forEach((feature) => revealPanel(PANEL_BY_FEATURE[feature], true));
   showNode(state.cluster);
   showFigures(state, before);
-  showShards(state.shards, state.cluster);
+  numberMembers(state.cluster.members.map((member) => member.address));
+  showRingTypes(state.cluster.types ?? []);
+  showLookups(state.cluster.types ?? []);
   showMembers(state.cluster);
   showEntities(state.entities, state.cluster);
   showBudget(state.cluster.overload);
@@ -31,9 +34,10 @@ function showState(state) {
 
 /** Removes user data from the page immediately, even while the node is unreachable. */
 function hideUserData() {
-  ["hot", "subscriptions", "topics", "timeline", "views-problems"].forEach((id) => setChildren(id, []));
+  ["hot", "memory-entities", "slow-entities", "subscriptions", "topics", "timeline", "views-problems"].forEach((id) => setChildren(id, []));
   hideProblems();
   hideWorkflows();
+  hideLookups();
 }
 
 /** Appends the age of stale data to `scope`. The node refreshes expensive statistics less often. */
@@ -76,13 +80,52 @@ function showRate(name, perSecond) {
   setChildren(`${name}-trend`, [sparkline(trends[name])]);
 }
 
+function showReadiness(report) {
+  readiness = report;
+  showCompleteness("readiness", report.missing, "");
+  if (lastState) {
+    showMembers(lastState.cluster);
+  }
+}
+
+/** Adds what a member reports about itself to what this node's probes show. */
+function memberCondition(member) {
+  const probed = memberStatus(member);
+  const own = lastState && { hasLease: lastState.cluster.self.hasLease, faults: lastState.cluster.faults };
+  const reported = member.self ? own : readiness.unready.find(({ address }) => address === member.address);
+  if (probed[0] !== "good") {
+    return probed;
+  } else if (reported && !reported.hasLease) {
+    return ["bad", "no lease"];
+  } else if (reported?.faults.length) {
+    return ["doubt", "not ready"];
+  }
+  return !member.self && readiness.missing.includes(member.address) ? ["doubt", "no report"] : probed;
+}
+
+/** Warns on every tab. The probes notice a silent member sooner than a report does, so they mark the reports too. */
+function showWarning({ members, self }) {
+  const describe = (list) => truncate(list.map((member) => `${member.address} (${memberCondition(member)[1]})`).join(", "));
+  const unhealthy = members.filter((member) => memberCondition(member)[0] !== "good");
+  const silent = members.filter((member) => memberStatus(member)[0] === "bad" || member.liveness === "suspect");
+  const count = `${formatCount(unhealthy.length, "member")} ${unhealthy.length === 1 ? "is" : "are"}`;
+  setText("warning", unhealthy.length ? `${count} not healthy: ${describe(unhealthy)}.` : "");
+  element("warning").hidden = unhealthy.length === 0;
+  countProblems("members", unhealthy.length);
+  const isOutside = !self.hasLease || !members.some((member) => member.self);
+  clusterDoubt = silent.length ? `no contact with ${describe(silent)}` : isOutside ? "this node may be cut off from the cluster" : "";
+  judgeReports();
+}
+
 function showMembers({ members, self, totals }) {
+  showWarning({ members, self });
   setChildren(
     "members",
     members.map((member) => {
-      const [tone, label] = memberStatus(member);
+      const [tone, label] = memberCondition(member);
       const details = [
         ...(member.self ? describeSelf(self) : describeLink(member)),
+        ...(member.self ? [] : (readiness.unready.find(({ address }) => address === member.address)?.faults ?? [])),
         ...member.roles.filter((role) => role !== "dc-default"),
       ];
       return createElement(
@@ -132,11 +175,9 @@ function describeLink(member) {
   ];
 }
 
-function showShards(part, cluster) {
-  numberMembers(cluster.members.map((member) => member.address));
-  showRingTypes(part.types.map((type) => type.name));
-  setText("shards-age", scopeWithAge(part, cluster, "in the cluster"));
-  setText("shards-more", part.unlisted ? `and ${formatCount(part.unlisted, "more type")}` : "");
+function showShards(part) {
+  const unlisted = part.unlisted ? `and ${formatCount(part.unlisted, "more type")}` : "";
+  showCompleteness("shards", part.missing, part.types.length ? unlisted : "This node has no entity types.");
   setChildren(
     "shards",
     part.types.map((type) => {
@@ -144,7 +185,7 @@ function showShards(part, cluster) {
       const shares = [
         ...type.owners.map((owner) => ({ color: styleOf(owner.address).color, size: owner.shards, name: owner.address })),
         { color: "var(--soft)", size: type.otherShards, name: formatCount(type.otherOwners, "other member") },
-        { color: "var(--line)", size: part.shards - placed, name: type.known ? "not in use yet" : "owner unknown" },
+        { color: "var(--line)", size: part.shards - placed, name: part.missing.length ? "unknown" : "not started" },
       ].filter((share) => share.size > 0);
       const legend = shares.map((share) =>
         withTone(share.color, createElement("span", "dot", `${share.name} `, createElement("b", "", formatNumber(share.size)))),
@@ -249,7 +290,7 @@ function showHandOffs(part, cluster) {
 
 function showPresence(part, cluster) {
   revealPanel("presence", part.sessions);
-  setText("presence-age", scopeWithAge(part, cluster, "in the cluster"));
+  setText("presence-age", scopeWithAge(part, cluster, clusterDoubt ? "may be incomplete" : "in the cluster"));
   setText(
     "present",
     part.sessions ? `${formatCount(part.sessions, "session")} in ${formatCount(part.topics, "topic")}` : "",

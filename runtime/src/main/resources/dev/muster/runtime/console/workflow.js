@@ -30,8 +30,7 @@ function reloadWorkflowTypes() {
 
 function showWorkflowTypes(graphs) {
   graphsByType = new Map(Object.entries(graphs));
-  setChildren("workflow-type", [...graphsByType.keys()].map((type) => new Option(type, type)));
-  element("workflow").hidden = graphsByType.size === 0;
+  showWorkflowForms([...graphsByType.keys()]);
   if (selection) {
     selectWorkflow(selection.type, selection.id);
   } else {
@@ -43,9 +42,13 @@ function hideWorkflows() {
   graphsByType = null;
   selection = null;
   clearWorkflow("", "");
-  setChildren("workflow-type", []);
   element("workflow-id").value = "";
-  element("workflow").hidden = true;
+  showWorkflowForms([]);
+}
+
+function showWorkflowForms(types) {
+  ["workflow-type", "workflow-list-type"].forEach((id) => setChildren(id, types.map((type) => new Option(type, type))));
+  ["workflow", "workflow-list-panel"].forEach((id) => (element(id).hidden = types.length === 0));
 }
 
 function clearWorkflow(tone, note) {

@@ -74,7 +74,7 @@ class ConsoleTest {
     }
 
     @Test
-    void the_page_is_below_100_kB_and_loads_only_its_own_files_by_relative_urls() throws Exception {
+    void the_page_is_below_120_kB_and_loads_only_its_own_files_by_relative_urls() throws Exception {
         URI root = start().webAddress();
 
         for (URI page : List.of(root.resolve("/console"), root.resolve("/console/"))) {
@@ -84,14 +84,14 @@ class ConsoleTest {
                     .results()
                     .map(link -> link.group(1))
                     .toList();
-            assertThat(links).hasSize(18).noneMatch(link -> link.startsWith("/") || link.contains(":"));
+            assertThat(links).hasSize(20).noneMatch(link -> link.startsWith("/") || link.contains(":"));
             for (String link : links) {
                 HttpResponse<String> file = get(page.resolve(link), "");
                 assertThat(file.statusCode()).as(link).isEqualTo(200);
                 whole += file.body();
             }
 
-            assertThat(whole.getBytes(StandardCharsets.UTF_8)).hasSizeLessThan(100_000);
+            assertThat(whole.getBytes(StandardCharsets.UTF_8)).hasSizeLessThan(120_000);
             assertThat(whole.replace("http://www.w3.org/2000/svg", ""))
                     .doesNotContain("://", "@import", "url(", "innerHTML", "outerHTML", "insertAdjacentHTML");
         }
@@ -127,7 +127,8 @@ class ConsoleTest {
 
         JsonNode state = state(node);
 
-        assertThat(state.at("/shards/types").findValuesAsText("name")).containsExactly("Door");
+        assertThat(json(node, "/console/shards").findValuesAsText("name")).containsExactly("Door");
+        assertThat(state.at("/cluster/types")).hasToString("[\"Door\"]");
         assertThat(state.at("/entities/rates").findValuesAsText("type")).containsExactly("Door");
         assertThat(state.at("/cluster/features").toString()).isEqualTo("[]");
         assertThat(json(node, "/console/picture?type=muster-topic").get("ring").isNull())
@@ -205,7 +206,7 @@ class ConsoleTest {
 
     @Test
     @Tag("slow")
-    void shows_the_members_that_a_hand_off_awaits_and_the_owners_of_unused_shards() throws Exception {
+    void shows_the_members_that_a_hand_off_awaits_and_the_owners_of_moved_shards() throws Exception {
         Node first = start();
         knockInEachShard(first);
         Node second = start(address(first));
@@ -287,7 +288,7 @@ class ConsoleTest {
 
     private void awaitOwners(Node node, List<Node> owners) {
         await().atMost(PATIENCE).untilAsserted(() -> {
-            JsonNode shown = state(node).at("/shards/types/0/owners");
+            JsonNode shown = json(node, "/console/shards").at("/types/0/owners");
             assertThat(shown.findValuesAsText("address"))
                     .containsExactlyInAnyOrderElementsOf(
                             owners.stream().map(ConsoleTest::address).toList());

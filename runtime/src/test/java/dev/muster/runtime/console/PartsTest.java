@@ -7,11 +7,8 @@ import dev.muster.runtime.admin.AdminViews;
 import dev.muster.runtime.feature.ConsoleSection;
 import dev.muster.runtime.timeline.Event;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,8 +39,9 @@ class PartsTest {
 
     @Test
     void lists_the_largest_shard_owners_and_sums_up_the_others() {
-        SortedMap<String, List<Integer>> owners = new TreeMap<>();
-        IntStream.range(0, 10).forEach(number -> owners.put("n" + number, Collections.nCopies(number, 0)));
+        List<ShardsSection.Owner> owners = IntStream.range(0, 10)
+                .mapToObj(number -> new ShardsSection.Owner("n" + number, number))
+                .toList();
 
         ShardsSection.TypeOwnership typeOwnership = ShardsSection.summarizeType("Cart", owners);
 

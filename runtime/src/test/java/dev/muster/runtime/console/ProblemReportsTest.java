@@ -1,13 +1,16 @@
 package dev.muster.runtime.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -54,11 +57,11 @@ class ProblemReportsTest {
 
     @Test
     void clients_share_one_query_until_its_result_expires() {
-        SharedReport shared = new SharedReport(() -> reportOf(queries.incrementAndGet()), nanos::get);
-        String first = shared.current().full();
+        SharedReport shared = new SharedReport(() -> reportOf(queries.incrementAndGet()), List::of, nanos::get);
+        assertThat(shared.current().full()).contains("\"ageMillis\":0,");
 
         nanos.set(SharedReport.MAX_AGE_NANOS - 1);
-        assertThat(shared.current().full()).isEqualTo(first);
+        assertThat(shared.current().full()).contains("\"ageMillis\":4999,", "\"total\":1");
 
         nanos.set(SharedReport.MAX_AGE_NANOS);
         assertThat(shared.current().full()).contains("\"total\":2");
@@ -77,19 +80,52 @@ class ProblemReportsTest {
                     started.complete(true);
                     return reportOf(slowTotal.join());
                 },
+                List::of,
                 nanos::get);
-        String first = shared.current().full();
+        assertThat(shared.current().full()).contains("\"ageMillis\":0,");
         nanos.set(SharedReport.MAX_AGE_NANOS);
 
         var refresh = CompletableFuture.supplyAsync(shared::current);
         started.join();
 
-        assertThat(shared.current().full()).isEqualTo(first);
+        assertThat(shared.current().full()).contains("\"ageMillis\":5000,", "\"total\":1");
         slowTotal.complete(7);
         assertThat(refresh.join().full()).contains("\"total\":7");
     }
 
+    @Test
+    void a_change_of_the_members_discards_the_result() {
+        List<String> members = new ArrayList<>(List.of("a"));
+        SharedReport shared =
+                new SharedReport(() -> reportOf(queries.incrementAndGet()), () -> List.copyOf(members), nanos::get);
+        assertThat(shared.current().full()).contains("\"total\":1");
+
+        members.add("b");
+
+        assertThat(shared.current().full()).contains("\"total\":2");
+    }
+
+    @Test
+    @Timeout(60)
+    void a_client_waits_for_the_running_query_instead_of_getting_an_old_result() throws Exception {
+        CompletableFuture<Integer> slowTotal = new CompletableFuture<>();
+        SharedReport shared = new SharedReport(
+                () -> reportOf(queries.incrementAndGet() == 1 ? 0 : slowTotal.join()), List::of, nanos::get);
+        assertThat(shared.current().full()).contains("\"total\":0");
+        nanos.set(SharedReport.MAX_AGE_DURING_QUERY_NANOS);
+        new Thread(shared::current).start();
+        await().until(() -> queries.get() == 2);
+
+        FutureTask<String> second = new FutureTask<>(() -> shared.current().full());
+        Thread client = new Thread(second);
+        client.start();
+        await().until(() -> second.isDone() || client.getState() == Thread.State.WAITING);
+        slowTotal.complete(7);
+
+        assertThat(second.get()).contains("\"total\":7");
+    }
+
     private static ProblemReport reportOf(int total) {
-        return new ProblemReport(total, List.of(), List.of());
+        return new ProblemReport(total, List.of(), List.of(), List.of());
     }
 }

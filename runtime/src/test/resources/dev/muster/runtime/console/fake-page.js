@@ -4,8 +4,8 @@ const element = (id) =>
   (elements[id] ??= { hidden: true, addEventListener() {}, getAttribute: () => "panels", contains: () => true, querySelector: () => true });
 element("tabs").children = [Object.assign(element("tab"), { lastElementChild: "badge" })];
 const setText = (id, text) => (element(id).text = text);
-const [setChildren, createElement, addEventListener, watchPicture] = Array(4).fill(() => {});
-const [formatNumber, formatCount, truncate, describeFailure] = Array(4).fill(String);
+const [setChildren, createElement, addEventListener, watchPicture, watchOpenTab] = Array(5).fill(() => {});
+const [formatNumber, formatCount, formatTime, truncate, describeFailure] = Array(5).fill(String);
 const location = {};
 const polls = {};
 const poll = (name, intervalMillis, signal, show, showFailure) => (polls[name] = { show, showFailure });

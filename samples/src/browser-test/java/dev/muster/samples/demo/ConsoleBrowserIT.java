@@ -210,7 +210,8 @@ class ConsoleBrowserIT {
         Page page = CHROMIUM.open(proxy.address("/console#live"));
 
         assertThat(page.locator("#presence-panel")).isVisible();
-        assertThat(page.locator("#tabs :visible[role=tab]")).hasText(new String[] {"Cluster", "Entities", "Live"});
+        assertThat(page.locator("#tabs :visible[role=tab]"))
+                .hasText(new String[] {"Cluster", "Entities", "Usage", "Live"});
         assertThat(page.locator("#ring-type option")).hasText(new String[] {"Counter"});
         // The first tab was open until the panel of this one appeared.
         int askedBefore = proxy.asked().size();
