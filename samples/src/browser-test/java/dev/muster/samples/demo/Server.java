@@ -49,14 +49,20 @@ final class Server {
     }
 
     void start() throws IOException {
+        start(List.of(), Map.of());
+    }
+
+    void start(List<String> moreFlags, Map<String, String> moreEnvironment) throws IOException {
         List<String> flags = new ArrayList<>(ChildJvm.smallNodeFlags());
         flags.add("-Dmuster.demo.folder=" + directory);
+        flags.addAll(moreFlags);
         ProcessBuilder command = ChildJvm.processBuilder(
                 flags,
                 System.getProperty("java.class.path"),
                 main.getName(),
                 List.of(Integer.toString(web.getPort()), Integer.toString(api.getPort())));
         Map<String, String> environment = command.environment();
+        environment.putAll(moreEnvironment);
         environment.put("MUSTER_PORT", Integer.toString(clusterPort));
         environment.put("MUSTER_DATA", directory.resolve("data").toString());
         environment.put("MUSTER_WEB_PORT", Integer.toString(web.getPort()));
