@@ -18,6 +18,8 @@ import dev.muster.crdt.keyspace.HandleContext;
 import dev.muster.crdt.keyspace.KeySlot;
 import dev.muster.crdt.keyspace.WriteGate;
 import dev.muster.crdt.replication.Handles;
+import dev.muster.membership.threads.ApplicationCode;
+import dev.muster.membership.threads.NodeThreads;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +34,8 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class StoreTest {
+    private static final ApplicationCode CALLER = new ApplicationCode(NodeThreads.standalone("test"));
+
     private static final long NOW = 1_700_000_000_000L;
     private static final Key SET = new Key("set", Key.Type.SET);
 
@@ -250,7 +254,8 @@ class StoreTest {
 
     @Test
     void a_subscriber_that_throws_stays_subscribed() {
-        SlotCounter counter = new SlotCounter(store.counterSlot(Handles.counter("c")), store, handleContext);
+        HandleContext guarded = Handles.handleContext(task -> CALLER.run("A subscriber", task::run));
+        SlotCounter counter = new SlotCounter(store.counterSlot(Handles.counter("c")), store, guarded);
         List<Long> seen = new ArrayList<>();
 
         var subscription = counter.subscribe(value -> {
@@ -266,7 +271,7 @@ class StoreTest {
     @Test
     void a_value_a_subscriber_failed_on_does_not_count_as_delivered() {
         List<Runnable> signals = new ArrayList<>();
-        HandleContext manual = Handles.handleContext(signals::add);
+        HandleContext manual = Handles.handleContext(task -> signals.add(() -> CALLER.run("A subscriber", task::run)));
         SlotCounter counter = new SlotCounter(store.counterSlot(Handles.counter("c")), store, manual);
         List<Long> seen = new ArrayList<>();
         var subscription = counter.subscribe(value -> {
