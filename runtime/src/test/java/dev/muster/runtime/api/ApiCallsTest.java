@@ -402,7 +402,7 @@ class ApiCallsTest {
     }
 
     @Test
-    void a_tracer_that_throws_an_error_leaves_no_request_in_progress() {
+    void a_tracer_that_throws_an_error_fails_no_call_and_leaves_none_in_progress() {
         ApiHandler fresh = shop.create("", PATIENCE, rules -> {}).handler();
         fresh.dispatcher().open();
         Observers observers = Observers.of(shop.node.system());
@@ -410,7 +410,7 @@ class ApiCallsTest {
 
         observers.addTracer(tracer);
         try {
-            assertProblem(post(fresh, "Till/a/Get", ""), ProblemType.INTERNAL_ERROR);
+            assertThat(post(fresh, "Till/a/Get", "").status()).isEqualTo(200);
         } finally {
             observers.removeTracer(tracer);
         }

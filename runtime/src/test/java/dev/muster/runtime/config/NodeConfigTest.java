@@ -126,7 +126,7 @@ class NodeConfigTest {
     @Test
     void the_environment_may_give_failure_detection_and_downing_another_profile() {
         Config config = configOf(
-                "muster.profile = lan",
+                "muster { profile = lan, accepted-risks = [MUSTER_PROFILE] }",
                 "",
                 Map.of("MUSTER_SWIM_PROFILE", "wan", "MUSTER_DOWNING_PROFILE", "wan", "MUSTER_PROFILE", "local"));
 

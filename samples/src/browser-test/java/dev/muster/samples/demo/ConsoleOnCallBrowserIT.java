@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What the person on call sees in the console of three processes on PostgreSQL, with stuck workflows. The tests share
  * the cluster, so those that pause a node, kill it and repair the workflows come last.
  */
-@Tag("extended")
+@Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleOnCallBrowserIT {
     private static final String TOKEN = "0123456789abcdef-token";
