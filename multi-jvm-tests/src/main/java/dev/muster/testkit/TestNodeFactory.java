@@ -22,6 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -93,7 +94,13 @@ record TestNodeFactory(
     /** Subscribes to membership events and pushes them to the test, starting with the current state. */
     private static Node pushMembershipEvents(Node node) {
         NodeId self = node.self().node();
-        node.membership().subscribeInline(event -> pushEvent(event, self, node));
+        Consumer<MembershipEvent> listener = event -> pushEvent(event, self, node);
+        try {
+            node.membership().subscribeInline(listener);
+        } catch (
+                NoSuchMethodError formerRelease) { // An upgrade test runs 439c92586, which calls every listener inline.
+            node.membership().subscribe(listener);
+        }
         return node;
     }
 

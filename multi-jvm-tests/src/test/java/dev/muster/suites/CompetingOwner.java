@@ -17,7 +17,7 @@ import org.apache.pekko.stream.javadsl.Sink;
 
 /**
  * A separate one-node cluster inside a node's JVM. It uses the same journal, so it competes for ownership of every
- * entity. It keeps no cluster record, because the second rival would otherwise be refused. For the same reason, the
+ * entity. It keeps no cluster record and claims to be a renamed cluster, because the second rival would otherwise be refused. For the same reason, the
  * host's own cluster must not host {@link Ledger}.
  */
 final class CompetingOwner {
@@ -42,7 +42,11 @@ final class CompetingOwner {
         // Rivals with the same cluster name would find each other through the store and form one cluster.
         String name = "rival-" + ProcessHandle.current().pid();
         Node.Builder builder = Node.named(name)
-                .settings(Map.of("muster.downing.strategy", "keep-oldest"))
+                .settings(Map.of(
+                        "muster.downing.strategy",
+                        "keep-oldest",
+                        "muster.changed-settings",
+                        List.of("muster.cluster-name")))
                 .data(storage.data())
                 .shards(host.settings().hosting().shards())
                 .entity(Ledger.class, Ledger::new, EAGER);

@@ -4,21 +4,17 @@ import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.foundation.threads.BlockingCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,9 +62,6 @@ final class LockClient {
         /** The futures to complete when the lock entity confirms a version, by that version. */
         private final SortedMap<Long, CompletableFuture<Boolean>> confirmationWaiters = new TreeMap<>();
 
-        /** The claims of blocking calls, until their release is confirmed. A stopping node still sends requests for those. */
-        private final Set<Long> claimsOfEntities = ConcurrentHashMap.newKeySet();
-
         private long holderUid;
         private @Nullable Throwable lastFailure;
 
@@ -108,9 +101,6 @@ final class LockClient {
                 id, ++version, host.platform().newFuture(), host.platform().newFuture());
         session.tickets.put(ticket.claimNumber(), ticket);
         session.confirmationWaiters.put(ticket.claimNumber(), ticket.decided());
-        if (BlockingCalls.isInCall()) {
-            session.claimsOfEntities.add(ticket.claimNumber());
-        }
         LockClaim claim =
                 new LockClaim(selfUid, ticket.claimNumber(), permits, capacity, mayWait ? 0 : LockClaim.ATTEMPT);
         applyOutputs(session, session.claims.addClaim(claim));
@@ -130,7 +120,6 @@ final class LockClient {
         CompletableFuture<Boolean> released = host.platform().newFuture();
         session.confirmationWaiters.values().removeIf(CompletableFuture::isDone);
         session.confirmationWaiters.put(++version, released);
-        CompletionStage<?> unused = released.thenRun(() -> session.claimsOfEntities.remove(ticket.claimNumber()));
         applyOutputs(session, session.claims.removeClaim(ticket.claimNumber(), version));
         return released;
     }
@@ -235,13 +224,8 @@ final class LockClient {
                 ? new LockEntity.Poll(selfUid, request.knownToken())
                 : new LockEntity.Update(selfUid, request.version(), request.claims());
         CompletionStage<?> unused = host.whenAdmitted()
-                .thenComposeAsync(up -> send(session, message), executor)
+                .thenComposeAsync(up -> session.entity.ask(message, Coordination.ATTEMPT_TIMEOUT), executor)
                 .whenComplete((grants, failure) -> onRequestCompleted(session, request, grants, failure));
-    }
-
-    private static CompletionStage<LockGrants> send(LockSession session, Request<LockEntity, LockGrants> message) {
-        Supplier<CompletionStage<LockGrants>> ask = () -> session.entity.ask(message, Coordination.ATTEMPT_TIMEOUT);
-        return session.claimsOfEntities.isEmpty() ? ask.get() : BlockingCalls.onBehalfOfCall(ask);
     }
 
     private synchronized void onRequestCompleted(

@@ -12,9 +12,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,9 +59,12 @@ class NodesComeAndGoTest {
     record Billed(String outcome) implements Request<Biller, Void> {}
 
     static final class Biller extends Entity<Biller> {
-        Biller(Callable<String> work, List<String> outcomes) {
+        Biller(Supplier<String> work, List<String> outcomes) {
             on(Bill.class, bill -> {
-                pipeBlocking(work, Billed::new, failure -> new Billed(failure.toString()));
+                pipe(
+                        CompletableFuture.supplyAsync(work, task -> new Thread(task).start()),
+                        Billed::new,
+                        failure -> new Billed(failure.toString()));
                 return done();
             });
             on(Billed.class, billed -> {
@@ -72,10 +75,10 @@ class NodesComeAndGoTest {
     }
 
     @Test
-    void the_blocking_call_of_an_entity_can_use_locks_and_cells_while_the_last_node_stops() {
+    void the_pipe_of_an_entity_can_use_locks_and_cells_while_the_last_node_stops() {
         List<String> outcomes = new CopyOnWriteArrayList<>();
         CompletableFuture<Void> isDraining = new CompletableFuture<>();
-        Callable<String> work = () -> {
+        Supplier<String> work = () -> {
             isDraining.join();
             Node stopping = nodes.get(0);
             try (Lock lock = stopping.locks().acquire("bills", PATIENCE);

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,6 +36,7 @@ class EntityMemoryTest {
     private static final int SIZE = 100_000;
 
     private final Set<String> active = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger mostActive = new AtomicInteger();
     private final Map<String, Integer> rings = new ConcurrentHashMap<>();
     private final CompletableFuture<Integer> release = new CompletableFuture<>();
     private final byte[] sharedCache = new byte[20 * SIZE];
@@ -81,7 +83,10 @@ class EntityMemoryTest {
         @Override
         protected void onActivate() {
             active.add(id());
-            if (id().startsWith("beating")) {
+            mostActive.accumulateAndGet(active.size(), Math::max);
+            if (id().startsWith("eager")) {
+                timers().after("alarm", Duration.ZERO, new Ring("alarm"));
+            } else if (id().startsWith("beating")) {
                 timers().every("beat", Duration.ofSeconds(2), new Ring("beat"));
             }
         }
@@ -129,6 +134,7 @@ class EntityMemoryTest {
     void a_burst_of_five_times_the_heap_is_stored_and_read_back() {
         askAll("d", 500, new Fill());
 
+        assertThat(mostActive).hasValueLessThan(100);
         await().atMost(PATIENCE).until(() -> active.size() <= 40);
         assertThat(askAll("d", 500, new Length())).containsOnly(SIZE);
         assertThat(active).hasSizeGreaterThan(20);
@@ -154,6 +160,18 @@ class EntityMemoryTest {
     }
 
     @Test
+    void on_activate_brings_a_kept_timer_forward() {
+        askAll("eager", 1, new Fill());
+        await().atMost(PATIENCE).until(() -> rings.containsKey("eager0 alarm"));
+        askAll("eager", 1, new Alarm(Duration.ofDays(1)));
+        await().atMost(PATIENCE).until(() -> askAll("d", 100, new Fill()) != null && !active.contains("eager0"));
+
+        askAll("eager", 1, new Length());
+
+        await().atMost(PATIENCE).until(() -> rings.get("eager0 alarm") == 2);
+    }
+
+    @Test
     void an_entity_with_a_pipe_stays() {
         node.entity(Document.class, "waiting").await(new Fill());
         node.entity(Document.class, "waiting").await(new Fetch());
@@ -176,6 +194,19 @@ class EntityMemoryTest {
                 .forEach(number -> node.entity(Cache.class, "c" + number).await(new Drop()));
 
         await().atMost(PATIENCE).ignoreException(Overloaded.class).until(() -> load("c99") == 0);
+    }
+
+    @Test
+    void a_stop_handles_the_tells_that_wait_for_memory_without_starting_all_at_once() {
+        IntStream.range(0, 500)
+                .forEach(number -> node.entity(Document.class, "d" + number).tell(new Fill()));
+        IntStream.range(0, 500)
+                .forEach(number -> node.entity(Document.class, "d" + number).tell(new Ring("last")));
+
+        node.close();
+
+        assertThat(rings).hasSize(500);
+        assertThat(mostActive).hasValueLessThan(100);
     }
 
     @Test

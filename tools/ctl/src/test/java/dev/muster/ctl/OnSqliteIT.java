@@ -6,6 +6,7 @@ import dev.muster.runtime.Node;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,8 +23,11 @@ class OnSqliteIT extends StoredEntitiesContract {
         CtlRun backup = run("journal", "backup", "--json");
         Files.copy(Path.of(backup.json().path("file").asText()), restored.resolve("journal.db"));
 
-        try (Node node =
-                Shop.serve(Node.named("restored").port(0).data(restored)).start()) {
+        try (Node node = Shop.serve(Node.named("restored")
+                        .settings(Map.of("muster.changed-settings", "muster.cluster-name"))
+                        .port(0)
+                        .data(restored))
+                .start()) {
             assertThat(node.entity(Shop.Cart.class, "asleep").await(new Shop.Cart.Add("third")))
                     .isEqualTo(3);
         }

@@ -33,9 +33,12 @@ final class ImplicitContext {
             return RequestContext.empty();
         }
         RequestContext current = RequestContext.current();
-        boolean isCertain = current.equals(ofCreator)
-                || (sender != null && sender.isInUserCode())
-                || ((ofCreator == null || BlockingCalls.isInCall()) && !isInForeignCallback());
+        if (current.equals(ofCreator) || (sender != null && sender.isInUserCode())) {
+            return current;
+        }
+        Class<?> source = findSourceOfContext();
+        boolean isCertain = source == ContextualFuture.class
+                || (source != CompletableFuture.class && (ofCreator == null || BlockingCalls.isInCall()));
         if (!isCertain) {
             throw new IllegalStateException(
                     "this callback may not run in the request context of the code that has attached"
@@ -45,14 +48,14 @@ final class ImplicitContext {
         return current;
     }
 
-    /** Returns whether a plain future has been completed since the thread's context was set. */
-    private static boolean isInForeignCallback() {
+    /** Returns the class that has set the thread's context, or that of a plain future if one has completed since. */
+    private static Class<?> findSourceOfContext() {
         return STACK.walk(frames -> frames.filter(frame -> frame.getDeclaringClass() == RequestContext.class
                                 || frame.getDeclaringClass() == ContextualFuture.class
                                 || (frame.getDeclaringClass() == CompletableFuture.class
                                         && frame.getMethodName().equals("postComplete")))
                         .findFirst())
-                .filter(frame -> frame.getDeclaringClass() == CompletableFuture.class)
-                .isPresent();
+                .<Class<?>>map(StackWalker.StackFrame::getDeclaringClass)
+                .orElse(Thread.class);
     }
 }

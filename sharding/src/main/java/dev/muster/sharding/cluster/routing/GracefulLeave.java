@@ -40,6 +40,8 @@ public final class GracefulLeave {
     /** The shutdown phase of the leave, if Pekko's phase for the regions depends on it. */
     public static final String PHASE = "muster-leave";
 
+    private static final Set<String> COORDINATION_TYPES = Set.of("muster-lock", "muster-cell");
+
     /** The setting that lists what Pekko's phase for the regions depends on. */
     public static final String REGION_DEPENDENCIES_KEY =
             "pekko.coordinated-shutdown.phases.cluster-sharding-shutdown-region.depends-on";
@@ -163,6 +165,9 @@ public final class GracefulLeave {
         EntityName sender = delivery.sender();
         if (sender == null ? BlockingCalls.isInCall() : delivery.isTell() || isActive(sender)) {
             return Origin.ACCEPTED_WORK;
+        }
+        if (COORDINATION_TYPES.contains(delivery.entityType()) && node.hasApplicationEntities()) {
+            return Origin.ACCEPTED_WORK; // An entity may be waiting for this call, on any thread.
         }
         return delivery.replyTo().isOneWay() ? Origin.APPLICATION_TELL : Origin.APPLICATION_ASK;
     }

@@ -547,6 +547,12 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         asks.onNodeRemoved(node);
     }
 
+    boolean hasApplicationEntities() {
+        return regions.values().stream()
+                .map(EntityRegion::entities)
+                .anyMatch(entities -> !entities.isBuiltIn() && entities.activeCount() > 0);
+    }
+
     void tick(long nowNanos) {
         regions.values().forEach(region -> region.tick(nowNanos));
         observers.tick(nowNanos);

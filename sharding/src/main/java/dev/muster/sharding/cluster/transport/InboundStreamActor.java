@@ -3,7 +3,6 @@ package dev.muster.sharding.cluster.transport;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.MalformedFrameException;
-import dev.muster.sharding.foundation.memory.EntityMemory;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.WaitingTellCharge;
 import java.time.Duration;
@@ -212,10 +211,7 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
                     binding.handler()::admit,
                     use -> use == MemoryUse.WAITING_TELLS
                             ? WaitingTellCharge.mayOverdraw(transport.budget())
-                            : transport.budget().hasRoom(use, 1, 0)
-                                    && !(use == MemoryUse.ACTIVATIONS
-                                            && EntityMemory.of(getContext().system())
-                                                    .isFull()));
+                            : transport.budget().hasRoom(use, 1, 0));
             state = new SenderState(batch.from(), batch.session(), pauseTracker, creditTo);
             senders.put(batch.from(), state);
         }

@@ -54,9 +54,10 @@ final class PauseTracker {
         boolean isNew = switch (admission) {
             case ENTITY_FULL -> fullEntities.put(EntityKey.of(tell), sampleOf(tell)) == null;
             case QUEUES_FULL -> fullUses.put(MemoryUse.QUEUED, sampleOf(tell)) == null;
-            case ACTIVATIONS_FULL, MEMORY_FULL -> fullUses.put(MemoryUse.ACTIVATIONS, sampleOf(tell)) == null;
+            case ACTIVATIONS_FULL -> fullUses.put(MemoryUse.ACTIVATIONS, sampleOf(tell)) == null;
             case ENTITY_STALLED, TYPE_STALLED -> onStalled(tell, admission);
-            case ACCEPTED, TOO_LATE -> false;
+            // A tell waits for memory at its entity. A pause would also stop those to the active entities.
+            case ACCEPTED, TOO_LATE, MEMORY_FULL -> false;
         };
         isStale |= isNew;
         return isNew;
@@ -95,9 +96,7 @@ final class PauseTracker {
 
     private boolean nodeAdmits(RequestDelivery sample) {
         Admission admission = admit.apply(sample);
-        return admission != Admission.QUEUES_FULL
-                && admission != Admission.ACTIVATIONS_FULL
-                && admission != Admission.MEMORY_FULL;
+        return admission != Admission.QUEUES_FULL && admission != Admission.ACTIVATIONS_FULL;
     }
 
     /** Drops the payload, which would stay in memory and might be too large to ever fit. */

@@ -288,6 +288,11 @@ public final class EntityBehavior {
         return state;
     }
 
+    /** Returns the state that the write in progress will leave, if there is one. */
+    public @Nullable Object pendingState() {
+        return pendingWrite == null ? null : pendingWrite.nextState();
+    }
+
     /** Returns the application's object, if the behavior belongs to one. */
     public @Nullable Object entity() {
         return entity;

@@ -225,7 +225,8 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             }
         } else if (message instanceof Footprint.Room room) {
             if (footprint != null && room.waiter() == footprint.waiter()) {
-                continueStart();
+                footprint.endWait(room.waiter());
+                createInstance(room.waiter().trigger());
             }
         } else if (message instanceof Footprint.NoRoom noRoom) {
             if (footprint != null && noRoom.waiter() == footprint.waiter()) {
@@ -242,26 +243,14 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         return true;
     }
 
-    /** Continues a start that has waited for memory, if there is one. */
-    private void continueStart() {
-        Footprint.Waiter waiter = footprint == null ? null : footprint.waiter();
-        if (footprint != null && waiter != null) {
-            footprint.endWait(waiter);
-            createInstance(waiter.trigger());
-        }
+    private boolean isWaitingForMemory() {
+        return footprint != null && footprint.waiter() != null;
     }
 
     /** Refuses the asks that wait for a start, and gives the start up if nothing else needs it. */
     private void refuseForMemory(Footprint.Waiter waiter) {
         InputQueue queue = getOrCreateQueue();
-        queue.stash().removeIf(delivery -> {
-            boolean isRefused = !delivery.replyTo().isOneWay() && !isHandledAsk(delivery);
-            if (isRefused) {
-                Objects.requireNonNull(entities().memory()).recordRefusal();
-                entities().rejector().refuse(delivery, Admission.MEMORY_FULL, 0);
-            }
-            return isRefused;
-        });
+        queue.stash().removeIf(this::tryRefuseForMemory);
         if (queue.isEmpty()
                 && waiter.trigger() instanceof EntityInput first
                 && first.kind() instanceof Input.Request
@@ -269,6 +258,15 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 && timerBytes() == 0) {
             perform(lifecycle().abort());
         }
+    }
+
+    private boolean tryRefuseForMemory(RequestDelivery delivery) {
+        boolean isRefused = !delivery.replyTo().isOneWay() && !isHandledAsk(delivery);
+        if (isRefused) {
+            Objects.requireNonNull(entities().memory()).recordRefusal();
+            entities().rejector().refuse(delivery, Admission.MEMORY_FULL, 0);
+        }
+        return isRefused;
     }
 
     private void continueWithLease(TurnRunner.LeaseWait wait) {
@@ -411,7 +409,12 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case HANDLE -> handleInOrder(inputOf(subject));
             case SERVE_READ -> serveRead(inputOf(subject));
             case FINISH_INPUT -> finishInput(subject == KEEPS_STREAK);
-            case STASH -> stashOrRefuse(inputOf(subject));
+            case STASH -> {
+                EntityInput input = inputOf(subject);
+                if (!(isWaitingForMemory() && entities().isMemoryFull() && input.offerTo(this::tryRefuseForMemory))) {
+                    stashOrRefuse(input);
+                }
+            }
             case REFUSE_AS_STOPPED -> inputOf(subject).refuse(this, Refusal.STOPPED, null);
             case REFUSE_DURING_BACKOFF -> inputOf(subject).refuse(this, Refusal.BACKING_OFF, null);
             case REFUSE_WITHOUT_LEASE -> inputOf(subject).refuse(this, Refusal.AWAITING_LEASE, null);
@@ -424,10 +427,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case OCCUPY_CAPACITY -> occupyCapacity();
             case ADD_TO_REMEMBERED -> shard().tellOwner(new RememberedEntitiesActor.Add(this));
             case CREATE_INSTANCE -> {
-                if (footprint == null
-                        || entities().isBuiltIn()
-                        || shard().isStopping()
-                        || footprint.tryStart(this, subject)) {
+                if (footprint == null || entities().isBuiltIn() || footprint.tryStart(this, subject)) {
                     createInstance(subject);
                 }
             }
@@ -806,7 +806,13 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     /** Queued requests would fail with the recovery, so it continues until they can be handed back. */
     private void abortLongRecovery() {
-        continueStart();
+        if (isWaitingForMemory()) {
+            handBackQueued();
+            if (!conditions.hasQueuedRequests() && !conditions.hasEarlierResults()) {
+                perform(lifecycle().abort());
+            }
+            return;
+        }
         InputQueue queue = queueIfPresent();
         boolean isHandedBack =
                 handBackQueued() != null && (queue == null || !queue.anyMatch(EntityInput::isFromSibling));
@@ -871,7 +877,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         isBeingEvicted = false;
         closeStorage();
         if (footprint != null) {
-            footprint.onInstanceClosed(timerBytes());
+            footprint.onInstanceClosed(this);
         }
     }
 
@@ -947,7 +953,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         }
         forEachFeature(EntityFeature::onMailboxClosed);
         if (footprint != null) {
-            footprint.onInstanceClosed(0);
+            footprint.onInstanceClosed(this);
         }
         updateCharge();
         host.onClosed().accept(this);
@@ -983,7 +989,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     /** Returns whether the entity is reading or writing its data. Thread safe; the result may be stale. */
     public boolean isWaitingForStore() {
-        return lifecycle().isWaitingForStore() && (footprint == null || footprint.waiter() == null);
+        return lifecycle().isWaitingForStore() && !isWaitingForMemory();
     }
 
     /** Like {@link #waitingRequests}, but without the request for which the entity is reading its data. */
@@ -995,7 +1001,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     public String describeProgress() {
         return switch (lifecycle().phase()) {
             case INACTIVE, REGISTERING, RECOVERING ->
-                footprint != null && footprint.waiter() != null
+                isWaitingForMemory()
                         ? "the entity is waiting for memory in which to start"
                         : "the entity is being activated";
             case ACTIVE, DORMANT -> "the entity is handling earlier requests, or its handler is blocked";

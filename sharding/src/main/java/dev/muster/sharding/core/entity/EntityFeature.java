@@ -82,6 +82,11 @@ public interface EntityFeature {
         return 0;
     }
 
+    /** Returns the requests that the running timers hold, or null. */
+    default @Nullable List<Object> timerRequests() {
+        return null;
+    }
+
     /** Is called after the outputs of {@code onActivate} have been performed. */
     default void onActivated(Turn turn) {}
 

@@ -350,6 +350,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     void addRootsTo(HeapWalk walk) {
         walk.addRoot(behavior.entity());
         walk.addRoot(behavior.stateIfPresent());
+        walk.addRoot(behavior.pendingState());
         walk.addRoot(tracker);
         walk.addRoot(storage.retainedData());
     }

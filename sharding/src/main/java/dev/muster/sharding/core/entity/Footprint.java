@@ -31,6 +31,7 @@ final class Footprint {
         private final @Nullable Object trigger;
         private final EntityMemory.Load load = new EntityMemory.Load(this);
         private boolean isWaiting;
+        private volatile boolean hasSeenFullNode;
 
         private Waiter(EntityMailbox mailbox, @Nullable Object trigger) {
             this.mailbox = mailbox;
@@ -49,7 +50,10 @@ final class Footprint {
 
         @Override
         public void onFull() {
-            mailbox.tell(new NoRoom(this));
+            if (!hasSeenFullNode) {
+                hasSeenFullNode = true;
+                mailbox.tell(new NoRoom(this));
+            }
         }
     }
 
@@ -110,10 +114,10 @@ final class Footprint {
     }
 
     void measure(EntityInstance instance) {
-        HeapWalk walk = new HeapWalk(account.sharedObjects(), instance.mailbox().entityId());
+        EntityMailbox mailbox = instance.mailbox();
+        HeapWalk walk = walkTimers(mailbox);
         instance.addRootsTo(walk);
-        long measured =
-                EntityMemory.ENTITY_BYTES + walk.finish() + instance.mailbox().timerBytes();
+        long measured = EntityMemory.ENTITY_BYTES + walk.finish() + mailbox.timerBytes() + mailbox.writeBytes();
         if (messages < EARLY_MESSAGES) {
             account.recordEstimate(measured);
         }
@@ -123,11 +127,21 @@ final class Footprint {
     }
 
     /** Is called when an instance or a start has ended, and when the mailbox has closed. */
-    void onInstanceClosed(long timerBytes) {
+    void onInstanceClosed(EntityMailbox mailbox) {
+        long timerBytes = mailbox.timerBytes();
         messages = 0;
         unmeasuredMessages = 0;
-        setBytes(timerBytes == 0 ? 0 : EVICTED_BYTES + timerBytes);
+        setBytes(
+                timerBytes == 0
+                        ? 0
+                        : EVICTED_BYTES + timerBytes + walkTimers(mailbox).finish());
         endLoad();
+    }
+
+    private HeapWalk walkTimers(EntityMailbox mailbox) {
+        HeapWalk walk = new HeapWalk(account.sharedObjects(), mailbox.name().hashCode());
+        mailbox.forEachFeature(feature -> walk.addRoot(feature.timerRequests()));
+        return walk;
     }
 
     private void endLoad() {

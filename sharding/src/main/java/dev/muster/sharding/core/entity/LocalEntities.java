@@ -125,7 +125,7 @@ public final class LocalEntities {
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
         this.isRestorable =
                 typeContext.protocol().isPersistent() && typeContext.settings().remember() != Remember.ENTITIES;
-        this.memory = memory == null ? null : memory.open(this::evictBytes);
+        this.memory = memory == null ? null : memory.open(this::evictBytes, isRestorable);
     }
 
     public EntityTypeContext typeContext() {
@@ -204,7 +204,7 @@ public final class LocalEntities {
     }
 
     /** Returns whether the type is one of Muster's own, such as that of locks. Those start even on a full node. */
-    boolean isBuiltIn() {
+    public boolean isBuiltIn() {
         return typeContext.typeName().startsWith("muster-");
     }
 
@@ -332,10 +332,8 @@ public final class LocalEntities {
     }
 
     private void evictBytes(long bytes) {
-        if (isRestorable) {
-            updatePassivation(() -> passivation.evictBytes(bytes, platform.nanoTime()))
-                    .forEach(activation -> activation.tell(Control.EVICT));
-        }
+        updatePassivation(() -> passivation.evictBytes(bytes, platform.nanoTime()))
+                .forEach(activation -> activation.tell(Control.EVICT));
     }
 
     /** Runs a change that may select entities for lack of memory, or end that selection. */

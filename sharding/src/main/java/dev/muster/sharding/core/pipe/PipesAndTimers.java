@@ -27,12 +27,11 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the pipes and timers of an entity. Timers end with their instance, unless that is evicted. A timer then
- * activates the entity again, and the new {@code onActivate} does not replace it. The result of a pipe outlives a failure of
+ * activates the entity again, and the new {@code onActivate} cannot postpone it. The result of a pipe outlives a failure of
  * its instance, unless the entity has been erased or the pipe has been restarted, so this feature serves all
  * instances of an activation and numbers them. Without a node lease, timers and results wait. So do the
  * timers of a node that is finishing its last requests, unless a caller may be waiting for one.
@@ -112,14 +111,14 @@ public final class PipesAndTimers implements EntityFeature {
     public void perform(BehaviorOutput output, Turn turn) {
         if (output instanceof Pipe pipe) {
             startPipe(pipe, turn);
-        } else if (output instanceof Schedule timer && !keptKeys.contains(timer.key())) {
+        } else if (output instanceof Schedule timer && !staysKept(timer.key(), timer.delay())) {
             timers().start(
                             new TimerFired(timer.key(), timer.request(), null, turn.context(), isStartWork(turn)),
                             timer.delay());
             if (calls != null && calls.isContinuedBy(turn)) {
                 calls.onTimerStarted(timer.key());
             }
-        } else if (output instanceof Repeat timer && !keptKeys.contains(timer.key())) {
+        } else if (output instanceof Repeat timer && !staysKept(timer.key(), timer.period())) {
             timers().start(
                             new TimerFired(
                                     timer.key(),
@@ -130,9 +129,6 @@ public final class PipesAndTimers implements EntityFeature {
                             timer.period());
         } else if (output instanceof Cancel cancel && timers != null) {
             timers.cancel(cancel.key());
-            if (keptKeys.contains(cancel.key())) {
-                keptKeys = timers.keys().stream().filter(keptKeys::contains).collect(Collectors.toSet());
-            }
             if (calls != null) {
                 calls.onTimerCanceled(cancel.key());
             }
@@ -140,6 +136,19 @@ public final class PipesAndTimers implements EntityFeature {
             firstValidInstance = currentInstance + 1;
             mailbox.entities().detachedPipes().cancel(mailbox.entityId(), any -> true);
         }
+    }
+
+    /** Returns whether a timer of the evicted instance fires before the one with which {@code onActivate} would replace it. */
+    private boolean staysKept(String key, Duration delay) {
+        if (keptKeys.contains(key) && !timers().firesWithin(key, delay)) {
+            keptKeys.remove(key);
+        }
+        return keptKeys.contains(key);
+    }
+
+    @Override
+    public @Nullable List<Object> timerRequests() {
+        return timers == null ? null : timers.requests();
     }
 
     private RunningTimers timers() {

@@ -8,9 +8,11 @@ import dev.muster.sharding.core.lifecycle.Input;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +49,7 @@ final class RunningTimers {
         }
     }
 
-    private record ScheduledTimer(TimerFired timerFired, Cancellable timer) {}
+    private record ScheduledTimer(TimerFired timerFired, Cancellable timer, long dueNanos) {}
 
     RunningTimers(EntityMailbox mailbox) {
         this.mailbox = mailbox;
@@ -55,8 +57,9 @@ final class RunningTimers {
 
     /** Starts a timer, replacing any timer with the same key. */
     void start(TimerFired timerFired, Duration delay) {
-        ScheduledTimer replaced =
-                timersByKey.put(timerFired.key(), new ScheduledTimer(timerFired, mailbox.tellAfter(delay, timerFired)));
+        ScheduledTimer replaced = timersByKey.put(
+                timerFired.key(),
+                new ScheduledTimer(timerFired, mailbox.tellAfter(delay, timerFired), dueNanosAfter(delay)));
         if (replaced != null) {
             replaced.timer().cancel();
         }
@@ -120,15 +123,31 @@ final class RunningTimers {
                 TimerFired copy =
                         new TimerFired(key, due.request(), due.period(), due.context(), /* isStartWork= */ false);
                 waiting.timer().cancel();
-                timersByKey.put(key, new ScheduledTimer(copy, waiting.timer()));
+                timersByKey.put(key, new ScheduledTimer(copy, waiting.timer(), dueNanosAfter(Duration.ZERO)));
                 mailbox.tell(copy);
             }
         }
         dueKeys = List.of();
     }
 
+    private long dueNanosAfter(Duration delay) {
+        return mailbox.platform().nanoTime() + Math.max(0, TimeUnit.NANOSECONDS.convert(delay));
+    }
+
+    /** Returns whether a timer is running, and fires no later than after the delay. */
+    boolean firesWithin(String key, Duration delay) {
+        ScheduledTimer scheduled = timersByKey.get(key);
+        return scheduled != null && scheduled.dueNanos() - dueNanosAfter(delay) <= 0;
+    }
+
+    List<Object> requests() {
+        return timersByKey.values().stream()
+                .map(scheduled -> scheduled.timerFired().request())
+                .toList();
+    }
+
     Set<String> keys() {
-        return Set.copyOf(timersByKey.keySet());
+        return new HashSet<>(timersByKey.keySet());
     }
 
     /** Thread safe; the result may be stale. */

@@ -192,18 +192,16 @@ public final class ShardHost {
     }
 
     private Admission admitActivation(RequestDelivery delivery) {
-        if (entities.isMemoryFull()) {
-            return Admission.MEMORY_FULL;
-        }
         MemoryBudget budget = entities.budget();
         if (budget.usedBytes(MemoryUse.ACTIVATIONS) >= MIN_PENDING_ACTIVATIONS * MeteredMailbox.ACTIVATION_BYTES
                 && !budget.hasRoom(MemoryUse.ACTIVATIONS, MeteredMailbox.ACTIVATION_BYTES, 0)) {
             return Admission.ACTIVATIONS_FULL;
         }
         int bytes = delivery.estimatedBytes();
-        return bytes <= MeteredMailbox.ACTIVATION_BYTES || budget.hasRoom(MemoryUse.QUEUED, bytes, 0)
-                ? Admission.ACCEPTED
-                : Admission.QUEUES_FULL;
+        if (bytes > MeteredMailbox.ACTIVATION_BYTES && !budget.hasRoom(MemoryUse.QUEUED, bytes, 0)) {
+            return Admission.QUEUES_FULL;
+        }
+        return entities.isMemoryFull() ? Admission.MEMORY_FULL : Admission.ACCEPTED;
     }
 
     /**

@@ -10,9 +10,9 @@ import java.util.stream.Stream;
 /**
  * The size of a class's instances on a 64-bit JVM, and the fields through which they may own other objects.
  *
- * @param isJdk whether the class belongs to the JDK, so that its methods run no application code of their own
+ * @param extendsJdk whether the class inherits fields from the JDK or belongs to it, so that only methods reach its data
  */
-record ClassLayout(int bytes, List<Field> references, boolean isJdk) {
+record ClassLayout(int bytes, List<Field> references, boolean extendsJdk) {
     /** The JVM compresses references by default in a heap of less than 32 GiB. */
     static final int REFERENCE_BYTES = Runtime.getRuntime().maxMemory() < 32L << 30 ? 4 : 8;
 
@@ -35,8 +35,10 @@ record ClassLayout(int bytes, List<Field> references, boolean isJdk) {
 
     private static ClassLayout inspect(Class<?> type) {
         int bytes = HEADER_BYTES;
+        boolean extendsJdk = isJdk(type);
         List<Field> references = new ArrayList<>();
         for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
+            extendsJdk |= isJdk(owner) && owner != Object.class && !Modifier.isAbstract(owner.getModifiers());
             for (Field field : owner.getDeclaredFields()) {
                 if (Modifier.isStatic(field.getModifiers())) {
                     continue;
@@ -47,7 +49,7 @@ record ClassLayout(int bytes, List<Field> references, boolean isJdk) {
                 }
             }
         }
-        return new ClassLayout((bytes + 7) & ~7, List.copyOf(references), isJdk(type));
+        return new ClassLayout((bytes + 7) & ~7, List.copyOf(references), extendsJdk);
     }
 
     private static boolean isJdk(Class<?> type) {
@@ -58,7 +60,7 @@ record ClassLayout(int bytes, List<Field> references, boolean isJdk) {
     private static boolean holdsData(Class<?> type) {
         String name = type.getName();
         if (isJdk(type) || name.startsWith("org.apache.pekko.")) {
-            return false;
+            return name.startsWith("org.apache.pekko.util.ByteString");
         }
         return Stream.of("membership.", "crdt.", "runtime.", "sharding.")
                         .noneMatch(module -> name.startsWith("dev.muster." + module))

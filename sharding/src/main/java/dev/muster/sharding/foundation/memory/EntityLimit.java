@@ -58,8 +58,8 @@ final class EntityLimit {
         return (long) bytes;
     }
 
-    /** Returns the size beyond which no entity starts. */
+    /** Returns the size beyond which no entity starts. After a cut, it is below what the entities held before. */
     long refusalBytes() {
-        return Math.max(heapBytes / 32, (long) (bytes * 1.5));
+        return Math.max(heapBytes / 32, (long) (bytes * (bytes < maxBytes() ? 1.25 : 1.5)));
     }
 }

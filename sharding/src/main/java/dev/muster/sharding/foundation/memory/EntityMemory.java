@@ -45,7 +45,7 @@ public final class EntityMemory implements Extension {
     /** How many entities of a type may load at once before the size of any is known. Each known one adds two. */
     private static final int INITIAL_LOADS = 16;
 
-    /** These start even without room, so that reminders make progress, and no entity awaits another forever. */
+    /** These start even without room, so that reminders make progress, and no entity awaits another forever. On a full node, only those that can be evicted again do. */
     private static final int FORCED_LOADS_PER_TICK = 2;
 
     private static final int LOADING_HEAP_DIVISOR = 20;
@@ -60,6 +60,10 @@ public final class EntityMemory implements Extension {
     /** The part of the held bytes whose entities have been selected for eviction. */
     private final AtomicLong leavingBytes = new AtomicLong();
 
+    /** The part of the held bytes that cannot exist, because less of the heap was in use than the estimates said. */
+    private final AtomicLong excessBytes = new AtomicLong();
+
+    private final SharedObjects sharedObjects = new SharedObjects();
     private final AtomicLong refusals = new AtomicLong();
     private final AtomicBoolean isEvicting = new AtomicBoolean();
     private volatile long heapBytes;
@@ -124,9 +128,10 @@ public final class EntityMemory implements Extension {
      * Opens the account of an entity type.
      *
      * @param evict selects entities of that many bytes for eviction, as far as there are any
+     * @param isEvictable false if there never are any
      */
-    public Account open(LongConsumer evict) {
-        Account account = new Account(evict);
+    public Account open(LongConsumer evict, boolean isEvictable) {
+        Account account = new Account(evict, isEvictable);
         accounts.add(account);
         return account;
     }
@@ -141,18 +146,21 @@ public final class EntityMemory implements Extension {
         return refusals.get();
     }
 
-    public boolean isFull() {
-        return stayingBytes() + ENTITY_BYTES > refusalBytes;
+    private long stayingBytes() {
+        return heldBytes.get() - leavingBytes.get() - excessBytes.get();
     }
 
-    private long stayingBytes() {
-        return heldBytes.get() - leavingBytes.get();
+    /** Discounts the estimates as far as the heap disproves them, and returns the bytes that are in use. */
+    private long compareWithHeap() {
+        long held = heldBytes.get();
+        long used = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+        excessBytes.accumulateAndGet(Math.min(held, heldBytes.get()) - used, Math::max);
+        return used;
     }
 
     /** Follows the heap, and continues what has waited. Is called several times a second. */
     public void tick(long nowNanos) {
-        Runtime jvm = Runtime.getRuntime();
-        double occupancy = (double) (jvm.totalMemory() - jvm.freeMemory()) / jvm.maxMemory();
+        double occupancy = (double) compareWithHeap() / Runtime.getRuntime().maxMemory();
         double collected = readCollectedOccupancy();
         synchronized (this) {
             limit.update(nowNanos, heldBytes.get(), occupancy, collected);
@@ -208,7 +216,7 @@ public final class EntityMemory implements Extension {
                     .toList();
             for (Map.Entry<Account, Long> surplus : largestFirst) {
                 long bytes = Math.min(stayingBytes() - evictionBytes, surplus.getValue());
-                if (bytes > 0) {
+                if (bytes > 0 && surplus.getKey().isEvictable) {
                     surplus.getKey().evict.accept(bytes);
                 }
             }
@@ -234,7 +242,7 @@ public final class EntityMemory implements Extension {
     @SuppressWarnings({"GuardedBy", "NonAtomicVolatileUpdate"}) // The loads are guarded by the enclosing instance.
     public final class Account {
         private final LongConsumer evict;
-        private final SharedObjects sharedObjects = new SharedObjects();
+        private final boolean isEvictable;
         private final AtomicLong ownBytes = new AtomicLong();
         private final AtomicLong ownLeavingBytes = new AtomicLong();
 
@@ -245,7 +253,8 @@ public final class EntityMemory implements Extension {
         private final Set<Load> waiting = new LinkedHashSet<>();
         private int loadCount;
 
-        private Account(LongConsumer evict) {
+        private Account(LongConsumer evict, boolean isEvictable) {
+            this.isEvictable = isEvictable;
             this.evict = evict;
         }
 
@@ -267,7 +276,10 @@ public final class EntityMemory implements Extension {
 
         /** Returns whether entities that cannot be evicted leave no room for one of this type. */
         public boolean isFull() {
-            return EntityMemory.this.stayingBytes() + Math.min(expectedBytes, refusalBytes / 4) > refusalBytes;
+            long maxBytes = refusalBytes - Math.min(expectedBytes, refusalBytes / 4);
+            return EntityMemory.this.stayingBytes() > maxBytes
+                    && compareWithHeap() > maxBytes
+                    && EntityMemory.this.stayingBytes() > maxBytes;
         }
 
         public void recordRefusal() {
@@ -288,6 +300,9 @@ public final class EntityMemory implements Extension {
             if (bytes > 0) {
                 evictExcess();
             } else {
+                if (excessBytes.get() > 0) { // These may have been the bytes that did not exist.
+                    excessBytes.updateAndGet(excess -> Math.max(0, excess + bytes));
+                }
                 startWaitingLoads(0);
             }
         }
@@ -332,7 +347,7 @@ public final class EntityMemory implements Extension {
             long bytes = Math.min(expectedBytes, refusalBytes / 4);
             return loadCount < INITIAL_LOADS + 2 * estimateCount
                     && (loadCount == 0 || loadingBytes + bytes <= heapBytes / LOADING_HEAP_DIVISOR)
-                    && heldBytes.get() + loadingBytes + bytes <= refusalBytes;
+                    && heldBytes.get() - excessBytes.get() + loadingBytes + bytes <= refusalBytes;
         }
 
         private void begin(Load load) {
@@ -342,8 +357,9 @@ public final class EntityMemory implements Extension {
         }
 
         private void takeStartable(int forced, List<Load> started) {
+            int forcedCount = forced > 0 && (isEvictable || !isFull()) ? forced : 0;
             Iterator<Load> loads = waiting.iterator();
-            for (int count = 0; loads.hasNext() && (hasRoom() || count < forced); count++) {
+            for (int count = 0; loads.hasNext() && (hasRoom() || count < forcedCount); count++) {
                 Load load = loads.next();
                 loads.remove();
                 waitingCount--;

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.RandomAccess;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -32,10 +33,12 @@ public final class HeapWalk {
     private static final int MIN_SAMPLES = 4;
     private static final int MAX_VISITS = 20_000;
 
-    /** Only the objects near the roots are compared with those of other entities. */
+    /** Only large objects and those near the roots are compared with those of other entities. */
     private static final int MAX_SHARING_CHECKS = 32;
 
-    private static final int MIN_SHARED_LEAF_BYTES = 1 << 10;
+    private static final int LARGE_BYTES = 1 << 10;
+    private static final int LARGE_ELEMENT_COUNT = 16;
+    private static final int CHARACTER_SAMPLES = 8;
     private static final int ARRAY_HEADER_BYTES = 16;
     private static final int HASH_ENTRY_BYTES = 10 * ClassLayout.REFERENCE_BYTES;
 
@@ -59,9 +62,9 @@ public final class HeapWalk {
     private int visits;
     private int sharingChecks;
 
-    public HeapWalk(SharedObjects shared, String entityId) {
+    public HeapWalk(SharedObjects shared, int entityHash) {
         this.shared = shared;
-        this.entityHash = entityId.hashCode();
+        this.entityHash = entityHash;
     }
 
     public void addRoot(@Nullable Object root) {
@@ -88,9 +91,9 @@ public final class HeapWalk {
         ClassLayout layout = ClassLayout.of(object.getClass());
         boolean isLeaf = layout.references().isEmpty() && !isContainer(object, layout);
         long own = layout.bytes() + bytesOfContents(object, layout);
-        if (isLeaf && own < MIN_SHARED_LEAF_BYTES) {
+        if (isLeaf && own < LARGE_BYTES) {
             bytes += weight * own;
-        } else if (seen.add(object) && !(sharingChecks++ < MAX_SHARING_CHECKS && shared.isShared(object, entityHash))) {
+        } else if (seen.add(object) && !isShared(object, own >= LARGE_BYTES)) {
             bytes += weight * own;
             if (!isLeaf) {
                 pending.add(new Pending(object, weight, samples));
@@ -98,26 +101,31 @@ public final class HeapWalk {
         }
     }
 
+    private boolean isShared(Object object, boolean isLarge) {
+        return (sharingChecks++ < MAX_SHARING_CHECKS || isLarge) && shared.isShared(object, entityHash);
+    }
+
     private static boolean isContainer(Object object, ClassLayout layout) {
         return object instanceof Object[]
-                || (layout.isJdk()
+                || (layout.extendsJdk()
                         && (object instanceof Collection
                                 || object instanceof Map
                                 || object instanceof Optional
+                                || object instanceof CompletableFuture
                                 || object instanceof AtomicReference));
     }
 
     /** Returns the size of an array, or of the one that a class of the JDK hides. */
     private static long bytesOfContents(Object object, ClassLayout layout) {
         if (object instanceof String text) {
-            return bytesOfArray(text.length());
+            return bytesOfArray((long) text.length() * bytesPerCharacter(text));
         } else if (object.getClass().isArray()) {
             int slot = ClassLayout.bytesOfSlot(object.getClass().getComponentType());
             return bytesOfArray((long) slot * Array.getLength(object)) - layout.bytes();
-        } else if (!layout.isJdk()) {
+        } else if (!layout.extendsJdk()) {
             return 0;
         } else if (object instanceof StringBuilder text) {
-            return bytesOfArray(text.capacity());
+            return bytesOfArray((long) text.capacity() * bytesPerCharacter(text));
         } else if (object instanceof ByteBuffer buffer) {
             return buffer.isDirect() ? 0 : bytesOfArray(buffer.capacity());
         } else if (object instanceof ByteArrayOutputStream stream) {
@@ -126,6 +134,17 @@ public final class HeapWalk {
             return bytesOfArray(bits.size() / Byte.SIZE);
         }
         return object instanceof BigInteger number ? bytesOfArray(number.bitLength() / Byte.SIZE) : 0;
+    }
+
+    /** The JVM stores text with one byte for each character only if all of them are in Latin-1. */
+    private static int bytesPerCharacter(CharSequence text) {
+        int samples = text.length() < LARGE_BYTES ? CHARACTER_SAMPLES : MAX_SAMPLES;
+        for (int index = 0; index < text.length(); index += 1 + text.length() / samples) {
+            if (text.charAt(index) > 0xFF) {
+                return 2;
+            }
+        }
+        return 1;
     }
 
     private static long bytesOfArray(long contentBytes) {
@@ -137,12 +156,13 @@ public final class HeapWalk {
     private void expand(Pending next) throws IllegalAccessException {
         Object object = next.object();
         ClassLayout layout = ClassLayout.of(object.getClass());
+        for (Field field : layout.references()) {
+            visit(field.get(object), next.weight(), next.samples());
+        }
         if (object instanceof Object[] array) {
             sample(Arrays.asList(array), next);
-        } else if (!layout.isJdk()) {
-            for (Field field : layout.references()) {
-                visit(field.get(object), next.weight(), next.samples());
-            }
+        } else if (!layout.extendsJdk() || isSharedCollection(object)) {
+            return;
         } else if (object instanceof Collection<?> elements) {
             int slot = elements instanceof RandomAccess ? ClassLayout.REFERENCE_BYTES : HASH_ENTRY_BYTES;
             bytes += next.weight() * bytesOfArray((long) slot * elements.size());
@@ -151,11 +171,18 @@ public final class HeapWalk {
             bytes += next.weight() * bytesOfArray((long) HASH_ENTRY_BYTES * map.size());
             sample(map.keySet(), next);
             sample(map.values(), next);
+        } else if (object instanceof CompletableFuture<?> future) {
+            visit(future.getNow(null), next.weight(), next.samples());
         } else if (object instanceof Optional<?> optional) {
             visit(optional.orElse(null), next.weight(), next.samples());
         } else if (object instanceof AtomicReference<?> reference) {
             visit(reference.get(), next.weight(), next.samples());
         }
+    }
+
+    private boolean isSharedCollection(Object object) {
+        int size = object instanceof Map<?, ?> map ? map.size() : object instanceof Collection<?> all ? all.size() : 0;
+        return size >= LARGE_ELEMENT_COUNT && shared.isShared(object, entityHash);
     }
 
     /** Takes evenly spaced elements of a list, and the first ones of any other collection. */

@@ -4,11 +4,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Recognizes the objects that several entities of a type refer to, such as a service or a cache that their factory has
+ * Recognizes the objects that several entities refer to, such as a service or a cache that their factory has
  * passed in. It stores only identity hashes, so it keeps no object alive. Thread safe; a lost update only delays a match.
  */
 public final class SharedObjects {
-    private static final int SLOTS = 1 << 10;
+    private static final int SLOTS = 1 << 13;
     private static final int MAX_SHARED = 1 << 12;
 
     /** The hash of a recently seen object in the upper half, and that of its entity in the lower. */

@@ -16,7 +16,7 @@ import dev.muster.sharding.foundation.codec.EncodedValue;
  */
 public record WatchKey(long feedId, long epoch, long position, boolean isImmediate) implements DeliveryKey {
     /** The context of a feed that was opened for a signed-in user without that user's context. */
-    public static final RequestContext UNBOUND_FEED = RequestContext.of("muster.unbound", "feed");
+    public static final RequestContext UNBOUND_FEED = RequestContext.of("muster-unbound", "feed");
 
     public static final EncodedValue NO_QUERY = new EncodedValue("", Cbor.EMPTY);
     public static final long NO_POSITION = -1;

@@ -74,17 +74,6 @@ public final class BlockingCalls implements EntityExecutor.BlockingCallStarter {
         return call::abort;
     }
 
-    /** Runs code for which a blocking call waits, on another thread, as if that call ran it. */
-    public static <T> T onBehalfOfCall(Supplier<T> code) {
-        boolean wasInCall = isInCall();
-        IS_IN_CALL.set(true);
-        try {
-            return code.get();
-        } finally {
-            IS_IN_CALL.set(wasInCall);
-        }
-    }
-
     /** Returns whether the current thread runs an entity's blocking call. */
     public static boolean isInCall() {
         return IS_IN_CALL.get();

@@ -7,8 +7,11 @@ import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +21,7 @@ class HeapWalkTest {
     private record Holder(Object first, Object second) {}
 
     private long measure(String entityId, Object root) {
-        HeapWalk walk = new HeapWalk(shared, entityId);
+        HeapWalk walk = new HeapWalk(shared, entityId.hashCode());
         walk.addRoot(root);
         return walk.finish();
     }
@@ -41,6 +44,26 @@ class HeapWalkTest {
 
         assertThat(measure("a", new Holder(catalog, ""))).isGreaterThan(100_000);
         assertThat(measure("b", new Holder(catalog, new byte[10_000]))).isBetween(10_000L, 11_000L);
+    }
+
+    @Test
+    void a_shared_collection_is_left_out_however_many_objects_precede_it() {
+        Map<Integer, byte[]> prices =
+                IntStream.range(0, 1000).boxed().collect(Collectors.toMap(key -> key, key -> new byte[100]));
+        Supplier<Holder> cart = () -> new Holder(
+                IntStream.range(0, 100).mapToObj(line -> new Holder("", "")).toList(),
+                new Holder(new Holder(new Holder(prices, ""), ""), ""));
+        measure("a", cart.get());
+
+        assertThat(measure("b", cart.get())).isLessThan(20_000);
+    }
+
+    @Test
+    void wide_text_and_the_entries_of_a_subclass_are_counted() {
+        Map<String, String> cache = new LinkedHashMap<>() {};
+        cache.put("key", "\u0416".repeat(10_000));
+
+        assertThat(measure("a", List.of(cache))).isGreaterThan(20_000);
     }
 
     @Test
