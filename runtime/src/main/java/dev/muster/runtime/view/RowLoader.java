@@ -239,7 +239,7 @@ final class RowLoader<R> {
                     .orElse(absence);
             Replay replay = committed.replay();
             if (replay != null) {
-                keepReplay(entityId, new Cached(replay, heapBytes));
+                keepReplay(entityId, new Cached(replay, heapBytes + states.fieldBytesOf(replay, entityId)));
             }
             return new Loaded(row, null, committed.isPatched(), false);
         } catch (Throwable thrown) {

@@ -36,6 +36,8 @@ class EntityMemoryTest {
     private static final int SIZE = 100_000;
 
     private final Set<String> active = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger writing = new AtomicInteger();
+    private final AtomicInteger mostWriting = new AtomicInteger();
     private final AtomicInteger mostActive = new AtomicInteger();
     private final Map<String, Integer> rings = new ConcurrentHashMap<>();
     private final CompletableFuture<Integer> release = new CompletableFuture<>();
@@ -63,7 +65,12 @@ class EntityMemoryTest {
     public final class Document extends DurableEntity<Document, Text> {
         Document() {
             super(new Text(""));
-            on(Fill.class, fill -> save(new Text("x".repeat(SIZE))).thenDone());
+            on(Fill.class, fill -> {
+                mostWriting.accumulateAndGet(writing.incrementAndGet(), Math::max);
+                return save(new Text("x".repeat(SIZE)))
+                        .thenRun(stored -> writing.decrementAndGet())
+                        .thenDone();
+            });
             on(Length.class, length -> reply(state().value().length()));
             on(Block.class, block -> reply(release.join()));
             on(Alarm.class, alarm -> {
@@ -138,6 +145,15 @@ class EntityMemoryTest {
         await().atMost(PATIENCE).until(() -> active.size() <= 40);
         assertThat(askAll("d", 500, new Length())).containsOnly(SIZE);
         assertThat(active).hasSizeGreaterThan(20);
+    }
+
+    @Test
+    void active_entities_that_all_grow_at_once_take_turns() {
+        askAll("d", 500, new Length());
+
+        askAll("d", 500, new Fill());
+
+        assertThat(mostWriting).hasValueBetween(1, 100);
     }
 
     @Test

@@ -9,6 +9,8 @@ import dev.muster.sharding.core.storage.PatchedState;
 import dev.muster.sharding.core.storage.StateRebuilder;
 import dev.muster.sharding.core.storage.StoredState;
 import dev.muster.sharding.core.storage.TypeStorage;
+import dev.muster.sharding.foundation.memory.HeapWalk;
+import dev.muster.sharding.foundation.memory.SharedObjects;
 import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.workflow.WorkflowStatuses;
@@ -30,6 +32,7 @@ public final class CommittedStates {
 
     private final EntityTypeContext typeContext;
     private final TypeProtocol protocol;
+    private final SharedObjects sharedObjects = new SharedObjects();
 
     /** Blocking access to a store. */
     public interface Source {
@@ -66,6 +69,13 @@ public final class CommittedStates {
     /** An event-sourced entity's state in the making. One thread at a time may use it. */
     public static final class Replay {
         private @Nullable StateRebuilder rebuilder;
+    }
+
+    /** Estimates the heap that a replay holds besides its state, in the fields of the entity's object. */
+    public long fieldBytesOf(Replay replay, String entityId) {
+        HeapWalk walk = new HeapWalk(sharedObjects, entityId.hashCode());
+        walk.addRoot(replay.rebuilder == null ? null : replay.rebuilder.entity());
+        return walk.finish();
     }
 
     public CommittedStates(EntityTypeContext typeContext) {

@@ -243,6 +243,27 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         return true;
     }
 
+    /** An entity that is writing is never paused, because it frees the memory that the others wait for. */
+    @Override
+    boolean tryPause() {
+        EntityMemory.Account memory = entities().memory();
+        if (memory == null
+                || isWriting()
+                || writeBytes() > 0
+                || !entities().isThrottled()
+                || shard().isStopped()
+                || !memory.writes().isExceeded()) {
+            return false;
+        }
+        memory.writes().pause(() -> entities().executor().execute(this));
+        return true;
+    }
+
+    /** An entity that replaces a failed instance needs no more room than it has had. */
+    private boolean isRestarting() {
+        return evictionEntry != null || (isOnFailureStreak && !entities().isRestorable());
+    }
+
     private boolean isWaitingForMemory() {
         return footprint != null && footprint.waiter() != null;
     }
@@ -427,7 +448,10 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case OCCUPY_CAPACITY -> occupyCapacity();
             case ADD_TO_REMEMBERED -> shard().tellOwner(new RememberedEntitiesActor.Add(this));
             case CREATE_INSTANCE -> {
-                if (footprint == null || entities().isBuiltIn() || footprint.tryStart(this, subject)) {
+                if (footprint == null
+                        || entities().isBuiltIn()
+                        || isRestarting()
+                        || footprint.tryStart(this, subject)) {
                     createInstance(subject);
                 }
             }

@@ -74,6 +74,7 @@ public final class LocalEntities {
     private final AtomicInteger blockedTells = new AtomicInteger();
     private final DetachedPipes detachedPipes = new DetachedPipes();
     private final boolean isRestorable;
+    private final boolean isThrottled;
     private final EntityMemory.@Nullable Account memory;
     private volatile long coarseNanos;
     private volatile @Nullable LongAdder arrivals;
@@ -125,6 +126,7 @@ public final class LocalEntities {
         this.passivation = new PassivationPolicy<>(PassivationLimits.of(typeContext.settings()), coarseNanos);
         this.isRestorable =
                 typeContext.protocol().isPersistent() && typeContext.settings().remember() != Remember.ENTITIES;
+        this.isThrottled = typeContext.protocol().isPersistent() && !isBuiltIn();
         this.memory = memory == null ? null : memory.open(this::evictBytes, isRestorable);
     }
 
@@ -201,6 +203,11 @@ public final class LocalEntities {
     /** Returns whether the type's entities may be evicted for lack of memory. */
     boolean isRestorable() {
         return isRestorable;
+    }
+
+    /** Returns whether the type's entities wait while the node has too many large writes in progress. */
+    boolean isThrottled() {
+        return isThrottled;
     }
 
     /** Returns whether the type is one of Muster's own, such as that of locks. Those start even on a full node. */

@@ -33,6 +33,11 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
 
     abstract void onMailboxClosed();
 
+    /** Returns true if the runner has to wait, and will be passed to its executor again. */
+    boolean tryPause() {
+        return false;
+    }
+
     /** Enqueues a message that is not a request. Returns false if the mailbox is closed. Thread safe. */
     public final boolean tell(Object message) {
         return enqueueAndSchedule(new InternalInput(message));
@@ -48,6 +53,9 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
 
     @Override
     public final void run() {
+        if (tryPause()) {
+            return;
+        }
         Map<String, String> earlierMdc = MdcSnapshots.take(); // Constructors and apply run outside any turn.
         EntityMdc mdc = EntityMdc.enter(this);
         try {

@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.sharding.foundation.memory.EntityMemory;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.Admission;
@@ -251,7 +252,7 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     /** Is called when an input and its write have ended, whatever the outcome. */
     final void onInputEnded() {
-        writeBytes = 0;
+        setWriteBytes(0);
         if (serviceTime != null) {
             entities.lateAsks().onInputFinished(serviceTime);
         }
@@ -259,7 +260,15 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     /** Charges for a write until {@link #onInputEnded}. */
     final void onWriteStarted(long bytes) {
-        writeBytes = (int) Math.min(Integer.MAX_VALUE, bytes);
+        setWriteBytes((int) Math.min(Integer.MAX_VALUE, bytes));
+    }
+
+    private void setWriteBytes(int bytes) {
+        EntityMemory.Account memory = bytes == writeBytes ? null : entities.memory();
+        if (memory != null) {
+            memory.writes().onWriteChanged(writeBytes, bytes);
+        }
+        writeBytes = bytes;
     }
 
     final int writeBytes() {

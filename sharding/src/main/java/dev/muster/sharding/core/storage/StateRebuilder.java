@@ -58,6 +58,11 @@ public final class StateRebuilder {
         long replay(long fromSequenceNr, Consumer<PersistentRepr> consumer);
     }
 
+    /** Returns the application's object, whose fields stay in memory along with the state. */
+    public @Nullable Object entity() {
+        return behavior.entity();
+    }
+
     private StateRebuilder(TypeStorage type, RecoveryPlan plan, Supplier<EntityBehavior> behaviorFactory) {
 
         this.plan = plan;

@@ -49,6 +49,7 @@ public final class EntityMemory implements Extension {
     private static final int FORCED_LOADS_PER_TICK = 2;
 
     private static final int LOADING_HEAP_DIVISOR = 20;
+    private static final int WRITING_HEAP_DIVISOR = 32;
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final List<Account> accounts = new CopyOnWriteArrayList<>();
@@ -64,6 +65,7 @@ public final class EntityMemory implements Extension {
     private final AtomicLong excessBytes = new AtomicLong();
 
     private final SharedObjects sharedObjects = new SharedObjects();
+    private final WriteThrottle writes;
     private final AtomicLong refusals = new AtomicLong();
     private final AtomicBoolean isEvicting = new AtomicBoolean();
     private volatile long heapBytes;
@@ -106,6 +108,7 @@ public final class EntityMemory implements Extension {
 
     private EntityMemory(long heapBytes) {
         this.heapBytes = heapBytes;
+        this.writes = new WriteThrottle(heapBytes / WRITING_HEAP_DIVISOR);
         this.limit = new EntityLimit(heapBytes, System.nanoTime());
         this.evictionBytes = limit.evictionBytes();
         this.refusalBytes = limit.refusalBytes();
@@ -119,6 +122,7 @@ public final class EntityMemory implements Extension {
     /** Scales the limits down to those of a smaller heap, so that a test can reach them. */
     public synchronized void assumeHeap(long bytes) {
         heapBytes = bytes;
+        writes.setLimit(bytes / WRITING_HEAP_DIVISOR);
         limit = new EntityLimit(bytes, System.nanoTime());
         evictionBytes = limit.evictionBytes();
         refusalBytes = limit.refusalBytes();
@@ -175,6 +179,7 @@ public final class EntityMemory implements Extension {
             }
         }
         startWaitingLoads(FORCED_LOADS_PER_TICK);
+        writes.tick();
     }
 
     private double readCollectedOccupancy() {
@@ -260,6 +265,10 @@ public final class EntityMemory implements Extension {
 
         public SharedObjects sharedObjects() {
             return sharedObjects;
+        }
+
+        public WriteThrottle writes() {
+            return writes;
         }
 
         public long bytes() {
