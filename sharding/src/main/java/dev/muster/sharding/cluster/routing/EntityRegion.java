@@ -20,7 +20,6 @@ import dev.muster.sharding.core.entity.DeclaredQueries;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.foundation.codec.WireNames;
-import dev.muster.sharding.foundation.memory.EntityMemory;
 import dev.muster.sharding.foundation.observation.EntityTypeObserver;
 import dev.muster.sharding.foundation.observation.HotKeysTracker;
 import dev.muster.sharding.foundation.protocol.ShardingStats;
@@ -99,7 +98,7 @@ public final class EntityRegion implements EntityGateway {
                 typeContext,
                 node.asks().threads(),
                 node.asks().budget(),
-                EntityMemory.of(node.system()),
+                node.memory(),
                 node.cluster()::hasLease,
                 node.self().address(),
                 DeclaredQueries.of(node.system()).namesOf(typeContext.typeName()));

@@ -78,6 +78,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     private final ShardingStats counters;
     private final StreamTransport transport;
     private final AskRegistry asks;
+    private final EntityMemory memory;
     private final Map<String, EntityRegion> regions = new ConcurrentHashMap<>();
 
     /** The members that have asked for a load report or sent one, and so run Muster's sharding. */
@@ -104,6 +105,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
             ClusterAccess cluster,
             StreamTransport transport,
             AskRegistry asks,
+            EntityMemory memory,
             HandOffDeadlines deadlines) {
         this.deadlines = deadlines;
         this.system = system;
@@ -120,6 +122,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         this.counters = ShardingStats.of(system);
         this.transport = transport;
         this.asks = asks;
+        this.memory = memory;
         this.balancing = new ShardBalancing(config, deadlines, this::requestLoadReport, this::couldUseGroupCommit);
         this.gracefulLeave = new GracefulLeave(this);
         this.senderHandOff = new SenderHandOff(this);
@@ -135,6 +138,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
                 new PekkoClusterAccess(extended),
                 StreamTransport.of(system),
                 AskRegistry.of(system),
+                EntityMemory.of(system),
                 HandOffDeadlines.DEFAULT);
         node.gracefulLeave.addShutdownTasks();
         OldestExitsLast.addShutdownTask(system, node.gracefulLeave, node.deadlines.step());
@@ -553,10 +557,14 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
                 .anyMatch(entities -> !entities.isBuiltIn() && entities.activeCount() > 0);
     }
 
+    EntityMemory memory() {
+        return memory;
+    }
+
     void tick(long nowNanos) {
         regions.values().forEach(region -> region.tick(nowNanos));
         observers.tick(nowNanos);
-        EntityMemory.of(system()).tick(nowNanos);
+        memory.tick(nowNanos);
     }
 
     /**

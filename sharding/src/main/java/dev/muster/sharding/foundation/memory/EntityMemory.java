@@ -106,7 +106,7 @@ public final class EntityMemory implements Extension {
         }
     }
 
-    private EntityMemory(long heapBytes) {
+    public EntityMemory(long heapBytes) {
         this.heapBytes = heapBytes;
         this.writes = new WriteThrottle(heapBytes / WRITING_HEAP_DIVISOR);
         this.limit = new EntityLimit(heapBytes, System.nanoTime());

@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.routing;
 import dev.muster.sharding.cluster.handoff.LeaveView;
 import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
+import dev.muster.sharding.foundation.memory.EntityMemory;
 import dev.muster.sharding.foundation.request.AskRegistry;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorRef;
@@ -18,7 +19,8 @@ public final class RoutingAccess {
 
     public static ShardingNode startNode(
             ExtendedActorSystem system, ClusterAccess cluster, StreamTransport transport, AskRegistry asks) {
-        return new ShardingNode(system, cluster, transport, asks, HandOffDeadlines.DEFAULT);
+        EntityMemory memory = new EntityMemory(Runtime.getRuntime().maxMemory());
+        return new ShardingNode(system, cluster, transport, asks, memory, HandOffDeadlines.DEFAULT);
     }
 
     public static Props ownerProps(EntityRegion region) {
