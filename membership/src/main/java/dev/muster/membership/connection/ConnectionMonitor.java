@@ -6,10 +6,12 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.pekko.Artery;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.membership.wire.ControlFrame;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.apache.pekko.actor.ActorRef;
@@ -22,8 +24,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs a {@link ConnectionProgress} for each outbound connection of a node, and performs its actions. Until it is
- * started, it knows no peer, so no message is stamped. Thread safe.
+ * Runs a {@link ConnectionProgress} for each outbound connection of a node, and performs its actions. It also
+ * paces the attempts to connect with a {@link ReconnectBudget}. Until it is started, it knows no peer, so no message is
+ * stamped and no attempt is delayed. Thread safe.
  */
 public final class ConnectionMonitor implements Extension {
     private static final Logger LOG = OneLineLogger.of(ConnectionMonitor.class);
@@ -45,6 +48,7 @@ public final class ConnectionMonitor implements Extension {
     private volatile @Nullable Artery artery;
     private volatile long selfUid;
     private volatile Duration lease = Duration.ZERO;
+    private volatile ReconnectGate gate = new ReconnectGate(Duration.ZERO);
 
     private ConnectionMonitor(ExtendedActorSystem system) {
         this.system = system;
@@ -65,6 +69,7 @@ public final class ConnectionMonitor implements Extension {
             }
             selfUid = transport.selfUid();
             lease = nodeLease;
+            gate = new ReconnectGate(nodeLease);
             artery = transport;
             Duration interval = ConnectionProgress.TICK;
             // If Artery's threads are starved, the ticks wait too.
@@ -75,7 +80,21 @@ public final class ConnectionMonitor implements Extension {
 
     /** Returns the counters, keyed by the names that {@code SwimMetrics} documents. */
     public Map<String, Long> counters() {
-        return Map.of("connections-replaced", replacements.sum(), "late-messages-dropped", lateMessages.sum());
+        return Map.of(
+                "connections-replaced", replacements.sum(),
+                "late-messages-dropped", lateMessages.sum(),
+                "reconnects-delayed", gate.delayedAttempts());
+    }
+
+    /** Starts an attempt to connect, now or in its turn. Only attempts to a known peer of Artery can be delayed. */
+    void onAttempt(InetSocketAddress target, Runnable attempt) {
+        Optional.ofNullable(artery)
+                .flatMap(transport -> transport.findPeerAt(target))
+                .ifPresentOrElse(peer -> gate.onAttempt(peer, attempt), attempt);
+    }
+
+    void onHeard(Address peer) {
+        gate.onHeard(peer);
     }
 
     void onLateMessage() {
@@ -133,6 +152,10 @@ public final class ConnectionMonitor implements Extension {
     }
 
     private void tick(Artery transport) {
+        if (transport.isShutdown()) {
+            gate.releaseAll(); // Artery waits for its streams.
+            return;
+        }
         for (PeerConnections peer : List.copyOf(peersByUid.values())) {
             try {
                 Artery.Link link = transport.linkTo(peer.peer.uid());
@@ -144,7 +167,11 @@ public final class ConnectionMonitor implements Extension {
                         peer.lastControlConnection = control;
                         peer.control.progress.onConnecting(peer.control.sent.get());
                     }
-                    checkBoth(peer, link);
+                    if (gate.isHolding(peer.peer.address())) {
+                        peer.wasHeard.set(false); // The peer's next message must reach the gate.
+                    } else {
+                        checkBoth(peer, link);
+                    }
                 }
             } catch (RuntimeException failure) { // It would cancel the timer.
                 if (!transport.isShutdown()) {
@@ -152,6 +179,7 @@ public final class ConnectionMonitor implements Extension {
                 }
             }
         }
+        gate.tick();
     }
 
     private void checkBoth(PeerConnections peer, Artery.Link link) {

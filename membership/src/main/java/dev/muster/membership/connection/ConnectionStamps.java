@@ -1,9 +1,11 @@
 package dev.muster.membership.connection;
 
 import dev.muster.membership.connection.PeerConnections.Connection;
+import dev.muster.membership.pekko.Artery;
 import java.nio.ByteBuffer;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSelectionMessage;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.remote.DaemonMsgCreate;
 import org.apache.pekko.remote.PriorityMessage;
@@ -129,6 +131,7 @@ public final class ConnectionStamps extends RemoteInstrument {
         if (!peer.wasHeard.get()) {
             peer.wasHeard.set(true);
             peer.sendsStamps = true;
+            monitor.onHeard(peer.peer.address());
         }
         if ((flags & ANSWER_FLAG) != 0) {
             peer.hasAnswered.set(true);
@@ -139,5 +142,10 @@ public final class ConnectionStamps extends RemoteInstrument {
 
     @Override
     public void remoteMessageReceived(
-            @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, int size, long time) {}
+            @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, int size, long time) {
+        Address peer = Artery.senderOfHandshake(message); // A restarted process sends nothing else until it is answered.
+        if (peer != null) {
+            monitor.onHeard(peer);
+        }
+    }
 }

@@ -2,6 +2,7 @@ package dev.muster.membership.pekko;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -59,6 +60,25 @@ public final class Artery {
     /** Returns the addresses that this node has been in contact with. */
     public Set<Address> peers() {
         return CollectionConverters.asJava(transport.remoteAddresses());
+    }
+
+    /** Returns the address of the peer that listens on this socket, if it has ever completed a handshake. */
+    public Optional<Address> findPeerAt(InetSocketAddress socket) {
+        Address self = transport.localAddress().address();
+        Address address = new Address(self.protocol(), self.system(), socket.getHostString(), socket.getPort());
+        return !isShutdown() && peers().contains(address) && linkTo(address).peer() != null
+                ? Optional.of(address)
+                : Optional.empty();
+    }
+
+    /** Returns the sender of a handshake message, or null for any other message. */
+    public static @Nullable Address senderOfHandshake(Object message) {
+        if (message instanceof OutboundHandshake.HandshakeReq request) {
+            return request.from().address();
+        }
+        return message instanceof OutboundHandshake.HandshakeRsp response
+                ? response.from().address()
+                : null;
     }
 
     public Link linkTo(Address address) {

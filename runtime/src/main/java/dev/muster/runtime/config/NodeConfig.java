@@ -11,6 +11,7 @@ import dev.muster.crdt.Crdts;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.address.AddressLine;
 import dev.muster.membership.connection.ConnectionStamps;
+import dev.muster.membership.connection.ReconnectMailbox;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.ContactSourceReader;
 import dev.muster.membership.pekko.ClusterPace;
@@ -136,14 +137,15 @@ public final class NodeConfig {
     }
 
     /**
-     * Keeps the stamps beside the application's own instruments, and reconnects quickly. Artery connects only when it
-     * has a message to send, so a peer that stays down costs at most one attempt per message. Artery terminates the
-     * actor system after a few restarts in a row, so the short backoff applies only if that limit can be lifted too.
+     * Keeps the stamps beside the application's own instruments, and reconnects quickly. Artery has one backoff for
+     * all peers, so {@link ReconnectMailbox} delays the attempts to those that stay silent. Artery terminates the actor
+     * system after a few restarts in a row, so the short backoff applies only if that limit can be lifted too.
      */
     private static Config withConnectionRecovery(Config config) {
         Set<String> instruments = new LinkedHashSet<>(config.getStringList(ARTERY + "instruments"));
         instruments.add(ConnectionStamps.class.getName());
         Map<String, Object> values = new LinkedHashMap<>(Map.of(ARTERY + "instruments", List.copyOf(instruments)));
+        values.putAll(ReconnectMailbox.SETTINGS);
         if (isDefault(config, ARTERY + "outbound-max-restarts")) {
             values.put(ARTERY + "outbound-max-restarts", Integer.MAX_VALUE);
             if (isDefault(config, ARTERY + "outbound-restart-backoff")) {

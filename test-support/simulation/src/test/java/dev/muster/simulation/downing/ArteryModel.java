@@ -3,9 +3,11 @@ package dev.muster.simulation.downing;
 import static dev.muster.simulation.downing.DowningWorld.MILLISECOND;
 
 import dev.muster.membership.connection.ConnectionProgress;
+import dev.muster.membership.connection.ReconnectBudget;
 import dev.muster.membership.connection.RequestPace;
 import dev.muster.simulation.VirtualNetwork;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +60,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
     private final Consumer<OutboundStream> onReplaced;
     private final SplittableRandom random;
     private final Map<Integer, Association> associations = new LinkedHashMap<>();
+    private final Map<SimulatedDowningNode, Monitor> monitors = new LinkedHashMap<>();
     private final long tickNanos;
     private final long minBackoffNanos;
 
@@ -118,12 +121,33 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
         }
     }
 
+    /** The part of {@code ConnectionMonitor} that all peers of a node share. */
+    private final class Monitor {
+        final SimulatedDowningNode node;
+        final List<Association> peers = new ArrayList<>();
+        final ReconnectBudget<SimulatedDowningNode, Runnable> reconnects =
+                new ReconnectBudget<>(world.plan.settings().lease());
+
+        Monitor(SimulatedDowningNode node) {
+            this.node = node;
+            runOn(node, random.nextLong(tickNanos), this::tick);
+        }
+
+        private void tick() {
+            peers.removeIf(peer -> peer.to.isTerminated());
+            peers.forEach(Association::tick);
+            reconnects.tick().forEach(Runnable::run);
+            runOn(node, tickNanos, this::tick);
+        }
+    }
+
     /** The state that one node keeps about one peer, and the part of {@code ConnectionMonitor} that uses it. */
     private final class Association {
         final SimulatedDowningNode from;
         final SimulatedDowningNode to;
         final OutboundStream control;
         final OutboundStream messages;
+        final Monitor monitor;
         boolean hasEverHeard;
         boolean hasAnswered;
         boolean wasHeard;
@@ -134,7 +158,8 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
             this.to = to;
             this.control = new OutboundStream(from, to, true);
             this.messages = new OutboundStream(from, to, false);
-            runOn(from, random.nextLong(tickNanos), this::tick);
+            this.monitor = monitors.computeIfAbsent(from, Monitor::new);
+            monitor.peers.add(this);
         }
 
         OutboundStream stream(boolean isControl) {
@@ -153,7 +178,10 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
                 messages.sentAtAnyProgress = messages.sent;
             }
             hasEverHeard = true;
-            wasHeard = true;
+            if (!wasHeard) {
+                wasHeard = true;
+                monitor.reconnects.onHeard(to).forEach(Runnable::run);
+            }
             hasAnswered |= message.kind() == Kind.ANSWER;
             if (message.kind() == Kind.REQUEST) {
                 stream.send(new Message(Kind.ANSWER, null));
@@ -163,10 +191,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
         }
 
         private void tick() {
-            if (to.isTerminated()) {
-                return;
-            }
-            if (hasEverHeard && !disabledRules.contains(Rule.REPLACE)) {
+            if (hasEverHeard && !monitor.reconnects.isHolding(to) && !disabledRules.contains(Rule.REPLACE)) {
                 RequestPace.Requests requests = pace.tick(check(control), check(messages), wasHeard);
                 if (requests.isOnControl()) {
                     control.send(new Message(Kind.REQUEST, null));
@@ -177,7 +202,6 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
             }
             hasAnswered = false;
             wasHeard = false;
-            runOn(from, tickNanos, this::tick);
         }
 
         private ConnectionProgress.Action check(OutboundStream stream) {
@@ -255,6 +279,15 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
             connection = attempt;
             if (isControl) { // Production cannot observe the attempts of the message stream.
                 progress.onConnecting(sent);
+            }
+            Association own = association(from, to);
+            Runnable start = () -> start(attempt, firstMessage);
+            (own.hasEverHeard ? own.monitor.reconnects.onAttempt(to, start) : List.of(start)).forEach(Runnable::run);
+        }
+
+        private void start(TcpConnectionModel attempt, Runnable firstMessage) {
+            if (attempt.isClosed()) {
+                return;
             }
             attempt.connect(
                     () -> {
