@@ -20,6 +20,7 @@ import dev.muster.benchmarks.lifecycle.LifecycleBenchmark;
 import dev.muster.benchmarks.limits.RateLimitBenchmark;
 import dev.muster.benchmarks.local.LocalMessagingBenchmark;
 import dev.muster.benchmarks.locks.LockBenchmark;
+import dev.muster.benchmarks.manynodes.ManyNodesBenchmark;
 import dev.muster.benchmarks.measure.BenchOptions;
 import dev.muster.benchmarks.measure.BenchRun;
 import dev.muster.benchmarks.measure.ResultSheet;
@@ -99,6 +100,8 @@ public final class Bench {
                     "idle",
                     "CPU time and threads of a complete idle node, compared with Pekko",
                     IdleNodeBenchmark::run),
+            new Case(
+                    "many-nodes", "up to 100 nodes that form a cluster, idle, fail and scale", ManyNodesBenchmark::run),
             new Case("leases", "CPU time of the lease protocol with up to 1,000 members", LeaseCostBenchmark::run),
             new Case(
                     "pages",

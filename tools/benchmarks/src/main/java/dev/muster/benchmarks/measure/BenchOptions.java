@@ -46,6 +46,7 @@ public final class BenchOptions {
             "loads",
             "timeout",
             "limit",
+            "percent",
             "shards",
             "stores",
             "before",

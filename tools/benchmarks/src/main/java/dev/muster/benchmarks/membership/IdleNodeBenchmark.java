@@ -8,10 +8,10 @@ import dev.muster.benchmarks.measure.BenchOptions.Defaults;
 import dev.muster.benchmarks.measure.BuildVariant;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.process.BenchProcess;
+import dev.muster.benchmarks.process.CompilerCpuTime;
 import dev.muster.benchmarks.process.NamedValues;
 import dev.muster.harness.WorkDirectory;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,7 +66,7 @@ public final class IdleNodeBenchmark {
                         usage.get(node)
                                 .with(
                                         "compilers",
-                                        readCompilerNanos(children.get(node).pid())));
+                                        CompilerCpuTime.nanos(children.get(node).pid())));
             }
             return usage;
         }
@@ -123,23 +123,6 @@ public final class IdleNodeBenchmark {
         for (Nodes cluster : clusters) {
             cluster.askAll("reach");
         }
-    }
-
-    private static long readCompilerNanos(long pid) throws IOException {
-        long nanos = 0;
-        try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/" + pid + "/task"))) {
-            for (Path thread : threads) {
-                try {
-                    if (Files.readString(thread.resolve("comm")).contains(" Compiler")) {
-                        nanos += Long.parseLong(
-                                Files.readString(thread.resolve("schedstat")).split(" ", 2)[0]);
-                    }
-                } catch (IOException ended) {
-                    // The thread has ended since the directory was listed.
-                }
-            }
-        }
-        return nanos;
     }
 
     private static void measureRound(List<Nodes> clusters, int seconds, ResultSheet sheet)
