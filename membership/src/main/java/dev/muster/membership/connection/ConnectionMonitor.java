@@ -4,10 +4,13 @@ import dev.muster.membership.connection.ConnectionProgress.Action;
 import dev.muster.membership.connection.PeerConnections.Connection;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.pekko.Artery;
+import dev.muster.membership.threads.OverloadDetector;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.membership.wire.ControlFrame;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +48,11 @@ public final class ConnectionMonitor implements Extension {
     private final Map<Long, PeerConnections> peersByUid = new ConcurrentHashMap<>();
     private final LongAdder replacements = new LongAdder();
     private final LongAdder lateMessages = new LongAdder();
+    private final LongAdder slowTicks = new LongAdder();
+    private final OverloadDetector overload;
+    /** Confined to the tick. */
+    private final CheckBudget budget = new CheckBudget();
+
     private volatile @Nullable Artery artery;
     private volatile long selfUid;
     private volatile Duration lease = Duration.ZERO;
@@ -52,6 +60,7 @@ public final class ConnectionMonitor implements Extension {
 
     private ConnectionMonitor(ExtendedActorSystem system) {
         this.system = system;
+        this.overload = OverloadDetector.of(system);
     }
 
     public static ConnectionMonitor of(ClassicActorSystemProvider system) {
@@ -82,6 +91,7 @@ public final class ConnectionMonitor implements Extension {
     public Map<String, Long> counters() {
         return Map.of(
                 "connections-replaced", replacements.sum(),
+                "connection-checks-slowed", slowTicks.sum(),
                 "late-messages-dropped", lateMessages.sum(),
                 "reconnects-delayed", gate.delayedAttempts());
     }
@@ -156,23 +166,17 @@ public final class ConnectionMonitor implements Extension {
             gate.releaseAll(); // Artery waits for its streams.
             return;
         }
-        for (PeerConnections peer : List.copyOf(peersByUid.values())) {
+        overload.onTick(System.nanoTime(), ConnectionProgress.TICK);
+        List<PeerConnections> peers = new ArrayList<>(peersByUid.values());
+        peers.sort(Comparator.comparingLong(peer -> peer.pace.lastRequestTick()));
+        List<PeerConnections> checked = peers.stream().filter(this::isChecked).toList();
+        budget.startTick(checked.stream().filter(PeerConnections::isLate).count(), checked.size());
+        if (budget.isSlow()) {
+            slowTicks.increment();
+        }
+        for (PeerConnections peer : peers) {
             try {
-                Artery.Link link = transport.linkTo(peer.peer.uid());
-                if (link == null || link.isQuarantined() || peerOf(link) != peer) {
-                    peersByUid.remove(peer.peer.uid());
-                } else if (peer.sendsStamps) {
-                    Object control = link.controlConnection();
-                    if (control != null && !control.equals(peer.lastControlConnection)) {
-                        peer.lastControlConnection = control;
-                        peer.control.progress.onConnecting(peer.control.sent.get());
-                    }
-                    if (gate.isHolding(peer.peer.address())) {
-                        peer.wasHeard.set(false); // The peer's next message must reach the gate.
-                    } else {
-                        checkBoth(peer, link);
-                    }
-                }
+                tick(transport, peer);
             } catch (RuntimeException failure) { // It would cancel the timer.
                 if (!transport.isShutdown()) {
                     LOG.warn("Failed to check the connections to [{}]", peer.peer.address(), failure);
@@ -182,11 +186,34 @@ public final class ConnectionMonitor implements Extension {
         gate.tick();
     }
 
+    /** While an attempt to connect is held, a request or a replacement could achieve nothing. */
+    private boolean isChecked(PeerConnections peer) {
+        return peer.sendsStamps && !gate.isHolding(peer.peer.address());
+    }
+
+    private void tick(Artery transport, PeerConnections peer) {
+        Artery.Link link = transport.linkTo(peer.peer.uid());
+        if (link == null || link.isQuarantined() || peerOf(link) != peer) {
+            peersByUid.remove(peer.peer.uid());
+            return;
+        }
+        Object control = link.controlConnection();
+        if (peer.sendsStamps && control != null && !control.equals(peer.lastControlConnection)) {
+            peer.lastControlConnection = control;
+            peer.control.progress.onConnecting(peer.control.sent.get());
+        }
+        if (isChecked(peer)) {
+            checkBoth(peer, link);
+        } else {
+            peer.wasHeard.set(false); // The peer's next message must reach the gate.
+        }
+    }
+
     private void checkBoth(PeerConnections peer, Artery.Link link) {
         boolean hasAnswered = peer.hasAnswered.getAndSet(false);
         Action control = check(peer, peer.control, link, hasAnswered);
         Action messages = check(peer, peer.messages, link, hasAnswered);
-        RequestPace.Requests requests = peer.pace.tick(control, messages, peer.wasHeard.getAndSet(false));
+        RequestPace.Requests requests = peer.pace.tick(control, messages, peer.wasHeard.getAndSet(false), budget);
         if (requests.isOnControl()) {
             send(peer, peer.control, REQUEST);
         }
@@ -200,7 +227,7 @@ public final class ConnectionMonitor implements Extension {
         int acknowledged = connection.acknowledged.get(); // Read first, so that it is not ahead of the number sent.
         int sent = connection.sent.get();
         boolean areNodesReady = hasAnswered && !connection.isSerializing;
-        Action action = connection.progress.tick(sent, acknowledged, connection.maxBytes.getAndSet(0), areNodesReady);
+        Action action = connection.progress.tick(sent, acknowledged, connection.maxBytes.getAndSet(0), areNodesReady, budget);
         if (action == Action.REPLACE && link.canAbort(connection.isControl)) {
             connection.generation.incrementAndGet();
             link.abort(connection.isControl);
@@ -212,10 +239,13 @@ public final class ConnectionMonitor implements Extension {
         if (connection.isReportPending && (hasAnswered || acknowledged - connection.sentWhenReplaced >= 0)) {
             connection.isReportPending = false;
             LOG.warn(
-                    "Replaced the {} connection to [{}], because it had stopped delivering. If this recurs, check that"
-                            + " node for pauses, and the firewalls and proxies in between",
+                    "Replaced the {} connection to [{}], because it had stopped delivering. {}",
                     connection.isControl ? "control" : "message",
-                    peer.peer.address());
+                    peer.peer.address(),
+                    overload.isOverloaded(System.nanoTime())
+                            ? "The likely cause is that " + OverloadDetector.EXPLANATION
+                            : "If this recurs, check that node for overload and pauses, and the firewalls and proxies"
+                                    + " in between");
         }
         return action;
     }

@@ -16,6 +16,9 @@ import java.time.Duration;
  * while both nodes are ready to use it: it survives a pause or a slow serializer, and after an outage it is replaced
  * second.
  *
+ * <p>Requests and replacements are subject to the node's {@link CheckBudget}. A connection is never replaced before its
+ * first request has had its turn. The later requests may be left out, because a working connection delivers the first.
+ *
  * <p>Not thread safe.
  */
 @Pure
@@ -25,6 +28,8 @@ public final class ConnectionProgress {
     private static final int TICKS_BEFORE_REQUEST = 3;
     /** The last message of an exchange is usually acknowledged by the next exchange, and nobody is waiting for that. */
     private static final int IDLE_TICKS_BEFORE_REQUEST = 12;
+    /** This many unacknowledged messages with long pauses between them may be the retries of a sender that waits. */
+    private static final int MAX_LONE_MESSAGES = 4;
 
     private static final int MIN_REQUESTS = 4;
     /** A node that leaves waits only five seconds for the messages of its hand-offs, however long the lease is. */
@@ -57,10 +62,15 @@ public final class ConnectionProgress {
 
     private int sentAtFirstTick;
     private int stalledTicks;
+    private int loneMessages;
     private int requests;
+    /** Whether the nodes have been ready since the last tick that counted. */
+    private boolean wereNodesReady;
+
     private int largestBytes;
     private int largestNumber;
 
+    private boolean isLate;
     private boolean isConnecting;
     /** The acknowledgment of this number shows that the latest attempt to connect has succeeded. */
     private int sentWhenConnecting;
@@ -81,6 +91,11 @@ public final class ConnectionProgress {
         requests = Math.min(requests, 1);
     }
 
+    /** Returns whether an acknowledgment is overdue, so that the connection has been or should be checked. */
+    public boolean isLate() {
+        return isLate;
+    }
+
     /**
      * Advances by one tick. Message numbers start at 1 and may wrap around.
      *
@@ -90,14 +105,16 @@ public final class ConnectionProgress {
      * @param areNodesReady whether the peer has answered a request since the previous tick, and neither node is stuck
      *     in a serializer
      */
-    public Action tick(int sent, int latestAcknowledged, int maxBytes, boolean areNodesReady) {
-        Action action = decide(sent, latestAcknowledged, maxBytes, areNodesReady);
+    public Action tick(int sent, int latestAcknowledged, int maxBytes, boolean areNodesReady, CheckBudget budget) {
+        wereNodesReady |= areNodesReady;
+        Action action = decide(sent, latestAcknowledged, maxBytes, budget);
+        wereNodesReady &= action == Action.NONE && requests > 0;
         assert requests <= stalledTicks : requests + " requests in " + stalledTicks + " ticks";
         assert action == Action.NONE || action == Action.REPLACE || sent != settled : "a request after " + settled;
         return action;
     }
 
-    private Action decide(int sent, int latestAcknowledged, int maxBytes, boolean areNodesReady) {
+    private Action decide(int sent, int latestAcknowledged, int maxBytes, CheckBudget budget) {
         if (latestAcknowledged != acknowledged) {
             acknowledged = latestAcknowledged;
             restartWait(acknowledged - settled > 0 ? acknowledged : settled);
@@ -114,30 +131,55 @@ public final class ConnectionProgress {
             largestBytes = 0;
             return Action.NONE;
         }
+        if (!isLate && sent != sentAtFirstTick && stalledTicks >= IDLE_TICKS_BEFORE_REQUEST) {
+            stalledTicks = 0; // The previous message was not checked, and this one gets its own wait.
+        }
         if (stalledTicks++ == 0) {
             sentAtFirstTick = sent;
+            loneMessages++;
         }
-        if (stalledTicks < (sent == sentAtFirstTick ? IDLE_TICKS_BEFORE_REQUEST : TICKS_BEFORE_REQUEST)) {
+        isLate = isLate || isOverdue(sent, budget);
+        if (!isLate || (requests == 0 && !budget.canRequest())) {
             return Action.NONE;
         }
         if (requests == 0) {
             requests++;
             return Action.REQUEST;
         }
+        return repeatOrReplace(sent, budget);
+    }
+
+    private boolean isOverdue(int sent, CheckBudget budget) {
+        if (sent != sentAtFirstTick) {
+            return stalledTicks >= TICKS_BEFORE_REQUEST;
+        }
+        return stalledTicks >= IDLE_TICKS_BEFORE_REQUEST && (loneMessages >= MAX_LONE_MESSAGES || budget.tryCheckIdle());
+    }
+
+    private Action repeatOrReplace(int sent, CheckBudget budget) {
         long limit = usualRequests
                 + (isConnecting || ticksUntilCalm > 0 ? PATIENT_REQUESTS : 0)
                 + largestBytes / MIN_BYTES_PER_TICK;
-        if (!(isControl || areNodesReady) || requests++ < limit) {
-            return Action.REQUEST_ON_BOTH;
+        boolean doesTickCount = isControl || wereNodesReady;
+        if (doesTickCount && requests >= limit && budget.tryReplace()) {
+            ticksUntilCalm = CALM_TICKS;
+            restartWait(sent);
+            return Action.REPLACE;
         }
-        ticksUntilCalm = CALM_TICKS;
-        restartWait(sent);
-        return Action.REPLACE;
+        if (budget.isSlow() && stalledTicks % CheckBudget.SLOWDOWN != 0) {
+            return Action.NONE;
+        }
+        if (doesTickCount) {
+            requests++;
+        }
+        return Action.REQUEST_ON_BOTH;
     }
 
     private void restartWait(int settledNumber) {
         settled = settledNumber;
         stalledTicks = 0;
+        loneMessages = 0;
+        isLate = false;
         requests = 0;
         if (settled - largestNumber >= 0) {
             largestBytes = 0;

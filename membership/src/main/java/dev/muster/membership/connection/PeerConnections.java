@@ -67,6 +67,11 @@ final class PeerConnections {
         this.peer = peer;
     }
 
+    /** Confined to the monitor's tick. */
+    boolean isLate() {
+        return control.progress.isLate() || messages.progress.isLate();
+    }
+
     Connection connection(boolean isControl) {
         return isControl ? control : messages;
     }

@@ -7,7 +7,7 @@ import java.time.Duration;
 /**
  * Decides which requests for acknowledgments a peer gets in a tick: at most one per connection, and few once it has been
  * silent for a lease period. Until then, they reopen a connection in time to keep the lease. Afterward the peer is
- * probably dead, and each request costs an attempt to connect. Not thread safe.
+ * probably dead, and the node's {@link CheckBudget} is better spent on others. Not thread safe.
  */
 @Pure
 public final class RequestPace {
@@ -15,6 +15,7 @@ public final class RequestPace {
 
     private final long ticksPerLease;
     private long unheardRequests;
+    private long lastRequestTick;
 
     /** The connections on which to send a request. */
     public record Requests(boolean isOnControl, boolean isOnMessages) {
@@ -25,12 +26,17 @@ public final class RequestPace {
         this.ticksPerLease = lease.dividedBy(ConnectionProgress.TICK);
     }
 
+    /** Returns the budget's tick of the latest request. Peers take turns if they are checked in this order. */
+    public long lastRequestTick() {
+        return lastRequestTick;
+    }
+
     /**
      * Advances by one tick, given the actions of the two connections.
      *
      * @param wasHeard whether any message of the peer has arrived since the previous tick
      */
-    public Requests tick(Action control, Action messages, boolean wasHeard) {
+    public Requests tick(Action control, Action messages, boolean wasHeard, CheckBudget budget) {
         if (wasHeard) {
             unheardRequests = 0;
         }
@@ -40,8 +46,11 @@ public final class RequestPace {
             return due;
         }
         unheardRequests++;
-        return unheardRequests <= ticksPerLease || unheardRequests % TICKS_PER_REQUEST_IF_SILENT == 0
-                ? due
-                : Requests.NONE;
+        boolean isTurn = unheardRequests <= ticksPerLease || unheardRequests % TICKS_PER_REQUEST_IF_SILENT == 0;
+        if (!isTurn || !budget.tryRequest()) {
+            return Requests.NONE;
+        }
+        lastRequestTick = budget.tick();
+        return due;
     }
 }

@@ -15,6 +15,7 @@ import dev.muster.membership.swim.MemberState;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.Status;
 import dev.muster.membership.swim.SwimExtension;
+import dev.muster.membership.threads.OverloadDetector;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.io.IOException;
@@ -179,10 +180,7 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                 .onMessageEquals(Timer.LEASE, this::onLeaseTimer)
                 .onMessageEquals(Timer.ASK, this::startLookup)
                 .onMessageEquals(Timer.TELL, this::logStatus)
-                .onMessageEquals(
-                        Timer.OVERDUE,
-                        () -> reportDiscoveryProblem(
-                                "the lookup is overdue; the DNS server or file system does not answer"))
+                .onMessageEquals(Timer.OVERDUE, this::onLookupOverdue)
                 .onSignal(PostStop.class, stopped -> onPostStop())
                 .build();
     }
@@ -208,6 +206,12 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                                 ? new LookupSucceeded(result)
                                 : new LookupFailed(describeFailure(failure)));
         return this;
+    }
+
+    private Behavior<Command> onLookupOverdue() {
+        boolean isOverloaded = OverloadDetector.of(getContext().getSystem()).isOverloaded(System.nanoTime());
+        return reportDiscoveryProblem("the lookup is overdue; "
+                + (isOverloaded ? OverloadDetector.EXPLANATION : "the DNS server or file system does not answer"));
     }
 
     private static String describeFailure(@Nullable Throwable failure) {

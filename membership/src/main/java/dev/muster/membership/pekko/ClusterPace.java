@@ -25,6 +25,7 @@ public final class ClusterPace {
     private static final String HEARTBEAT = DETECTOR + ".heartbeat-interval";
     private static final String WEAKLY_UP = "pekko.cluster.allow-weakly-up-members";
     private static final String HANDSHAKE = "pekko.remote.artery.advanced.inject-handshake-interval";
+    private static final String STOP_IDLE = "pekko.remote.artery.advanced.stop-idle-outbound-after";
 
     /** The settings that {@link #slowDown} changes or relies on. */
     public static final List<String> KEYS =
@@ -44,7 +45,8 @@ public final class ClusterPace {
             values.put(WEAKLY_UP, config.getDuration(WEAKLY_UP).toMillis() * (SLOWDOWN + 1) + " ms");
         }
         // ControlTransport repeats the handshake at once if a peer may have restarted.
-        values.put(HANDSHAKE, "30 s");
+        // Artery stops a connection that has had no handshake for its idle time, even if it carries messages.
+        values.put(HANDSHAKE, config.getDuration(STOP_IDLE).toMillis() * 4 / 5 + " ms");
         return ConfigFactory.parseMap(values).withFallback(config);
     }
 

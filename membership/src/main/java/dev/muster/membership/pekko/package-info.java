@@ -10,6 +10,7 @@
  *   <li>{@link ShutdownConnectionCloser} stops the TCP manager, which aborts all connections.
  *   <li>{@code ConnectionStamps} is a {@code RemoteInstrument}, and repeats how Artery chooses a message's queue.
  *       It stays in {@code connection}, because applications name it in their settings.
+ *   <li>{@code ReconnectMailbox}, also in {@code connection}, relies on the name {@code IO-TCP} of the TCP manager.
  * </ul>
  */
 @Internal

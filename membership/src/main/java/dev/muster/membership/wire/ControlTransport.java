@@ -2,6 +2,7 @@ package dev.muster.membership.wire;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.pekko.Artery;
+import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -11,6 +12,7 @@ import org.apache.pekko.actor.ActorPath;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
 import org.apache.pekko.actor.RootActorPath;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -24,11 +26,24 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * counted by reason. Thread safe.
  */
 public final class ControlTransport {
+    private static final PerSystemExtensionId<Handshakes> HANDSHAKES =
+            new PerSystemExtensionId<>(system -> new Handshakes());
+
     private final ExtendedActorSystem system;
     private final Address selfAddress;
     private final List<String> path;
     private final FrameCounters counters;
     private final Optional<Artery> artery;
+    private final Handshakes handshakes;
+
+    /** The budget that all transports of a node share. */
+    private static final class Handshakes implements Extension {
+        private final HandshakeBudget<Address> budget = new HandshakeBudget<>();
+
+        synchronized boolean tryRepeat(Address peer) {
+            return budget.tryRepeat(System.nanoTime(), peer);
+        }
+    }
 
     /** Creates a transport that sends to {@code /system/<actorName>} on other nodes. */
     public ControlTransport(ExtendedActorSystem system, String actorName) {
@@ -45,6 +60,7 @@ public final class ControlTransport {
         this.path = List.copyOf(path);
         this.counters = new FrameCounters(name);
         this.artery = Artery.of(system);
+        this.handshakes = HANDSHAKES.get(system);
     }
 
     /**
@@ -54,16 +70,20 @@ public final class ControlTransport {
         send(to, frame, false);
     }
 
-    /** Sends a frame so that it is also accepted by a new process at the address, if {@code mayHaveRestarted}. */
+    /**
+     * Sends a frame. If {@code mayHaveRestarted}, a handshake precedes it as the {@link HandshakeBudget} allows, so that
+     * a new process at the address accepts this frame or a later one.
+     */
     public void send(NodeId to, byte[] frame, boolean mayHaveRestarted) {
         if (frame.length < 1 || frame.length > ControlFrame.MAX_BYTES) {
             recordDrop(FrameDropReason.UNSENDABLE, frame.length + " bytes to " + to);
             return;
         }
         counters.recordSent();
-        artery.ifPresent(
-                it -> it.repeatHandshakeIf(addressOf(to), (link, peer) -> mayHaveRestarted || peer.uid() != to.uid()));
-        ActorPath receiver = RootActorPath.apply(addressOf(to), "/").descendant(path);
+        Address address = addressOf(to);
+        artery.ifPresent(it -> it.repeatHandshakeIf(
+                address, (link, peer) -> (mayHaveRestarted || peer.uid() != to.uid()) && handshakes.tryRepeat(address)));
+        ActorPath receiver = RootActorPath.apply(address, "/").descendant(path);
         system.actorSelection(receiver).tell(ControlFrame.of(frame), ActorRef.noSender());
     }
 

@@ -14,18 +14,19 @@ class ConnectionProgressTest {
     private static final Duration LEASE = Duration.ofSeconds(3);
     private static final int SMALL = 100;
 
+    private final CheckBudget budget = new CheckBudget();
     private final ConnectionProgress control = new ConnectionProgress(true, LEASE);
     private final ConnectionProgress messages = new ConnectionProgress(false, LEASE);
 
     @Test
     void a_connection_whose_acknowledgments_keep_coming_costs_nothing_however_far_they_lag() {
-        assertThat(run(100, tick -> messages.tick(10 * tick, tick, SMALL, true)))
+        assertThat(run(100, tick -> tick(messages, 10 * tick, tick, SMALL, true)))
                 .containsOnly(Action.NONE);
     }
 
     @Test
     void a_dead_connection_in_use_is_replaced_after_seven_ticks_although_the_peer_is_heard() {
-        assertThat(run(7, tick -> messages.tick(tick, 0, SMALL, true)))
+        assertThat(run(7, tick -> tick(messages, tick, 0, SMALL, true)))
                 .containsExactly(
                         Action.NONE,
                         Action.NONE,
@@ -38,7 +39,7 @@ class ConnectionProgressTest {
 
     @Test
     void a_lone_message_is_checked_later_and_an_idle_connection_never() {
-        List<Action> actions = run(100, tick -> control.tick(1, 0, 0, false));
+        List<Action> actions = run(100, tick -> tick(control, 1, 0, 0, false));
 
         assertThat(actions.indexOf(Action.REQUEST)).isEqualTo(11);
         assertThat(actions.subList(actions.indexOf(Action.REPLACE) + 1, 100)).containsOnly(Action.NONE);
@@ -46,14 +47,14 @@ class ConnectionProgressTest {
 
     @Test
     void a_silent_peer_keeps_its_message_connection_until_it_is_heard_again() {
-        assertThat(run(100, tick -> messages.tick(tick, 0, SMALL, false))).doesNotContain(Action.REPLACE);
+        assertThat(run(100, tick -> tick(messages, tick, 0, SMALL, false))).doesNotContain(Action.REPLACE);
 
-        assertThat(run(4, tick -> messages.tick(100, 0, 0, true))).endsWith(Action.REPLACE);
+        assertThat(run(4, tick -> tick(messages, 100, 0, 0, true))).endsWith(Action.REPLACE);
     }
 
     @Test
     void further_replacements_wait_longer() {
-        List<Action> actions = run(64, tick -> control.tick(tick, 0, SMALL, false));
+        List<Action> actions = run(64, tick -> tick(control, tick, 0, SMALL, false));
 
         assertThat(IntStream.rangeClosed(1, 64).filter(tick -> actions.get(tick - 1) == Action.REPLACE))
                 .containsExactly(7, 26, 45, 64);
@@ -61,28 +62,28 @@ class ConnectionProgressTest {
 
     @Test
     void the_longer_wait_outlasts_an_acknowledgment_and_ends_after_a_calm_time() {
-        assertThat(run(7, tick -> control.tick(tick, 0, SMALL, false))).endsWith(Action.REPLACE);
+        assertThat(run(7, tick -> tick(control, tick, 0, SMALL, false))).endsWith(Action.REPLACE);
 
-        assertThat(run(19, tick -> control.tick(8 + tick, 8, SMALL, false))).endsWith(Action.REPLACE);
-        run(41, tick -> control.tick(30, 30, 0, true));
-        assertThat(run(7, tick -> control.tick(30 + tick, 30, SMALL, false))).endsWith(Action.REPLACE);
+        assertThat(run(19, tick -> tick(control, 8 + tick, 8, SMALL, false))).endsWith(Action.REPLACE);
+        run(41, tick -> tick(control, 30, 30, 0, true));
+        assertThat(run(7, tick -> tick(control, 30 + tick, 30, SMALL, false))).endsWith(Action.REPLACE);
     }
 
     @Test
     void a_large_message_gets_time_to_arrive_until_it_is_acknowledged() {
-        assertThat(run(32, tick -> messages.tick(tick, 0, tick == 1 ? 256 << 10 : SMALL, true)))
+        assertThat(run(32, tick -> tick(messages, tick, 0, tick == 1 ? 256 << 10 : SMALL, true)))
                 .doesNotContain(Action.REPLACE);
 
-        assertThat(run(7, tick -> messages.tick(32 + tick, 1, SMALL, true))).endsWith(Action.REPLACE);
+        assertThat(run(7, tick -> tick(messages, 32 + tick, 1, SMALL, true))).endsWith(Action.REPLACE);
     }
 
     @Test
     void message_numbers_may_wrap_around() {
         int step = Integer.MAX_VALUE / 2;
 
-        assertThat(run(20, tick -> control.tick(tick * step + 1, tick * step, SMALL, true)))
+        assertThat(run(20, tick -> tick(control, tick * step + 1, tick * step, SMALL, true)))
                 .containsOnly(Action.NONE);
-        assertThat(run(20, tick -> control.tick(20 * step + 1, 20 * step + 1, 0, true)))
+        assertThat(run(20, tick -> tick(control, 20 * step + 1, 20 * step + 1, 0, true)))
                 .containsOnly(Action.NONE);
     }
 
@@ -90,8 +91,8 @@ class ConnectionProgressTest {
     void a_connection_that_is_being_opened_gets_more_time_until_it_has_delivered() {
         control.onConnecting(1);
 
-        assertThat(run(18, tick -> control.tick(tick, 0, SMALL, false))).doesNotContain(Action.REPLACE);
-        assertThat(run(7, tick -> control.tick(18 + tick, 18, SMALL, false))).endsWith(Action.REPLACE);
+        assertThat(run(18, tick -> tick(control, tick, 0, SMALL, false))).doesNotContain(Action.REPLACE);
+        assertThat(run(7, tick -> tick(control, 18 + tick, 18, SMALL, false))).endsWith(Action.REPLACE);
     }
 
     @Test
@@ -99,10 +100,15 @@ class ConnectionProgressTest {
         ConnectionProgress slowControl = new ConnectionProgress(true, Duration.ofSeconds(30));
         ConnectionProgress slowMessages = new ConnectionProgress(false, Duration.ofSeconds(30));
 
-        assertThat(run(60, tick -> slowControl.tick(tick, 0, SMALL, true)).indexOf(Action.REPLACE))
+        assertThat(run(60, tick -> tick(slowControl, tick, 0, SMALL, true)).indexOf(Action.REPLACE))
                 .isEqualTo(47);
-        assertThat(run(50, tick -> slowMessages.tick(tick, 0, SMALL, true)).indexOf(Action.REPLACE))
+        assertThat(run(50, tick -> tick(slowMessages, tick, 0, SMALL, true)).indexOf(Action.REPLACE))
                 .isEqualTo(10);
+    }
+
+    private Action tick(ConnectionProgress progress, int sent, int acknowledged, int maxBytes, boolean isReady) {
+        budget.startTick(0, 1);
+        return progress.tick(sent, acknowledged, maxBytes, isReady, budget);
     }
 
     private static List<Action> run(int ticks, IntFunction<Action> tick) {

@@ -350,6 +350,8 @@ public final class NodeConfig {
         // one dispatcher. Inbound lanes would add a stage to deserialize in parallel, but entities decode their own
         // requests.
         values.put("pekko.remote.artery.advanced.use-dispatcher", ShardingConfig.TRANSPORT_DISPATCHER);
+        // By default, lease frames would arrive on the threads of Pekko's gossip, shard regions and replicator.
+        values.put(ARTERY + "use-control-stream-dispatcher", ShardingConfig.TRANSPORT_DISPATCHER);
         values.put("pekko.io.tcp.worker-dispatcher", ShardingConfig.TRANSPORT_DISPATCHER);
         values.put("pekko.remote.artery.advanced.inbound-lanes", 1);
         values.put("pekko.logging-filter", "org.apache.pekko.event.slf4j.Slf4jLoggingFilter");

@@ -272,6 +272,21 @@ class NodeConfigTest {
     }
 
     @Test
+    void lease_frames_arrive_on_the_threads_of_the_transport_and_not_on_those_of_gossip_and_regions() {
+        Config artery = configOf("", "").getConfig("pekko.remote.artery.advanced");
+
+        assertThat(artery.getString("use-control-stream-dispatcher")).isEqualTo("muster.sharding.transport-dispatcher");
+    }
+
+    @Test
+    void a_connection_in_use_repeats_its_handshake_before_artery_takes_it_for_idle() {
+        Config artery = configOf("", "pekko.remote.artery.advanced.stop-idle-outbound-after = 10s")
+                .getConfig("pekko.remote.artery.advanced");
+
+        assertThat(artery.getDuration("inject-handshake-interval")).hasSeconds(8);
+    }
+
+    @Test
     void a_system_property_cannot_add_to_a_list_that_muster_sets() {
         String text = "pekko.cluster.seed-nodes.0 = somewhere";
 

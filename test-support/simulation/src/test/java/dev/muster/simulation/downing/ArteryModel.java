@@ -2,12 +2,14 @@ package dev.muster.simulation.downing;
 
 import static dev.muster.simulation.downing.DowningWorld.MILLISECOND;
 
+import dev.muster.membership.connection.CheckBudget;
 import dev.muster.membership.connection.ConnectionProgress;
 import dev.muster.membership.connection.ReconnectBudget;
 import dev.muster.membership.connection.RequestPace;
 import dev.muster.simulation.VirtualNetwork;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -125,6 +127,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
     private final class Monitor {
         final SimulatedDowningNode node;
         final List<Association> peers = new ArrayList<>();
+        final CheckBudget checks = new CheckBudget();
         final ReconnectBudget<SimulatedDowningNode, Runnable> reconnects =
                 new ReconnectBudget<>(world.plan.settings().lease());
 
@@ -135,6 +138,10 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
 
         private void tick() {
             peers.removeIf(peer -> peer.to.isTerminated());
+            peers.sort(Comparator.comparingLong(peer -> peer.pace.lastRequestTick()));
+            List<Association> checked =
+                    peers.stream().filter(Association::isChecked).toList();
+            checks.startTick(checked.stream().filter(Association::isLate).count(), checked.size());
             peers.forEach(Association::tick);
             reconnects.tick().forEach(Runnable::run);
             runOn(node, tickNanos, this::tick);
@@ -190,9 +197,17 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
             }
         }
 
+        boolean isChecked() {
+            return hasEverHeard && !monitor.reconnects.isHolding(to);
+        }
+
+        boolean isLate() {
+            return control.progress.isLate() || messages.progress.isLate();
+        }
+
         private void tick() {
-            if (hasEverHeard && !monitor.reconnects.isHolding(to) && !disabledRules.contains(Rule.REPLACE)) {
-                RequestPace.Requests requests = pace.tick(check(control), check(messages), wasHeard);
+            if (isChecked() && !disabledRules.contains(Rule.REPLACE)) {
+                RequestPace.Requests requests = pace.tick(check(control), check(messages), wasHeard, monitor.checks);
                 if (requests.isOnControl()) {
                     control.send(new Message(Kind.REQUEST, null));
                 }
@@ -206,7 +221,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
 
         private ConnectionProgress.Action check(OutboundStream stream) {
             int acknowledged = Math.max(stream.acknowledged, stream.sentAtAnyProgress);
-            ConnectionProgress.Action action = stream.progress.tick(stream.sent, acknowledged, 0, hasAnswered);
+            ConnectionProgress.Action action = stream.progress.tick(stream.sent, acknowledged, 0, hasAnswered, monitor.checks);
             if (action == ConnectionProgress.Action.REPLACE) {
                 onReplaced.accept(stream);
                 stream.replace();

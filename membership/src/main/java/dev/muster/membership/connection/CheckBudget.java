@@ -1,0 +1,71 @@
+package dev.muster.membership.connection;
+
+import dev.muster.membership.wire.Pure;
+
+/**
+ * Limits the acknowledgment requests and the replacements of all connections of a node in each
+ * {@linkplain ConnectionProgress#TICK tick}.
+ *
+ * <p>If most peers are late, the cause is probably this node, and checking its connections would slow it further. It then
+ * gives each connection four times as many ticks, and has a quarter of the budget. This follows the local health of
+ * Lifeguard (Dadgar, Phillips and Currey, 2018), but needs no counter, because all peers are observed at once. The node
+ * never stops replacing, because a firewall can also drop all its connections together.
+ *
+ * <p>Not thread safe.
+ */
+@Pure
+public final class CheckBudget {
+    static final int SLOWDOWN = 4;
+
+    private static final int REQUESTED_PEERS_PER_TICK = 8;
+    private static final int REPLACEMENTS_PER_TICK = 4;
+    private static final int TICKS_PER_IDLE_CHECK = 40;
+    /** Fewer late peers cost little, and prove little about this node. */
+    private static final int MIN_LATE_PEERS = 5;
+
+    private long tick;
+    private long nextIdleCheckTick;
+    private boolean isSlow;
+    private int requestedPeersLeft;
+    private int replacementsLeft;
+
+    /** Begins a tick, given how many of the checked peers have an overdue acknowledgment. */
+    public void startTick(long latePeers, long peers) {
+        tick++;
+        isSlow = latePeers >= MIN_LATE_PEERS && 2 * latePeers > peers;
+        int divisor = isSlow ? SLOWDOWN : 1;
+        requestedPeersLeft = REQUESTED_PEERS_PER_TICK / divisor;
+        replacementsLeft = REPLACEMENTS_PER_TICK / divisor;
+    }
+
+    long tick() {
+        return tick;
+    }
+
+    /** Returns whether this node considers itself the cause of the late acknowledgments. */
+    boolean isSlow() {
+        return isSlow;
+    }
+
+    boolean canRequest() {
+        return requestedPeersLeft > 0;
+    }
+
+    /** Takes the permit to send requests to one peer, if there is one. */
+    boolean tryRequest() {
+        return requestedPeersLeft-- > 0;
+    }
+
+    boolean tryReplace() {
+        return replacementsLeft-- > 0;
+    }
+
+    /** Takes the permit to check a connection on which no sender is waiting, if there is one. */
+    boolean tryCheckIdle() {
+        if (isSlow || !canRequest() || tick < nextIdleCheckTick) {
+            return false;
+        }
+        nextIdleCheckTick = tick + TICKS_PER_IDLE_CHECK;
+        return true;
+    }
+}
