@@ -227,7 +227,8 @@ public final class ConnectionMonitor implements Extension {
         int acknowledged = connection.acknowledged.get(); // Read first, so that it is not ahead of the number sent.
         int sent = connection.sent.get();
         boolean areNodesReady = hasAnswered && !connection.isSerializing;
-        Action action = connection.progress.tick(sent, acknowledged, connection.maxBytes.getAndSet(0), areNodesReady, budget);
+        Action action =
+                connection.progress.tick(sent, acknowledged, connection.maxBytes.getAndSet(0), areNodesReady, budget);
         if (action == Action.REPLACE && link.canAbort(connection.isControl)) {
             connection.generation.incrementAndGet();
             link.abort(connection.isControl);

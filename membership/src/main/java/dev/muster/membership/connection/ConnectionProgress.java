@@ -153,7 +153,8 @@ public final class ConnectionProgress {
         if (sent != sentAtFirstTick) {
             return stalledTicks >= TICKS_BEFORE_REQUEST;
         }
-        return stalledTicks >= IDLE_TICKS_BEFORE_REQUEST && (loneMessages >= MAX_LONE_MESSAGES || budget.tryCheckIdle());
+        return stalledTicks >= IDLE_TICKS_BEFORE_REQUEST
+                && (loneMessages >= MAX_LONE_MESSAGES || budget.tryCheckIdle());
     }
 
     private Action repeatOrReplace(int sent, CheckBudget budget) {

@@ -143,7 +143,8 @@ public final class ConnectionStamps extends RemoteInstrument {
     @Override
     public void remoteMessageReceived(
             @Nullable ActorRef recipient, Object message, @Nullable ActorRef sender, int size, long time) {
-        Address peer = Artery.senderOfHandshake(message); // A restarted process sends nothing else until it is answered.
+        Address peer =
+                Artery.senderOfHandshake(message); // A restarted process sends nothing else until it is answered.
         if (peer != null) {
             monitor.onHeard(peer);
         }

@@ -82,7 +82,8 @@ public final class ControlTransport {
         counters.recordSent();
         Address address = addressOf(to);
         artery.ifPresent(it -> it.repeatHandshakeIf(
-                address, (link, peer) -> (mayHaveRestarted || peer.uid() != to.uid()) && handshakes.tryRepeat(address)));
+                address,
+                (link, peer) -> (mayHaveRestarted || peer.uid() != to.uid()) && handshakes.tryRepeat(address)));
         ActorPath receiver = RootActorPath.apply(address, "/").descendant(path);
         system.actorSelection(receiver).tell(ControlFrame.of(frame), ActorRef.noSender());
     }

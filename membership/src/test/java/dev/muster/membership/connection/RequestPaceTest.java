@@ -15,8 +15,8 @@ class RequestPaceTest {
     @Test
     void a_peer_that_is_silent_for_a_lease_gets_one_request_per_second_until_it_is_heard() {
         assertThat(IntStream.rangeClosed(1, 19)
-                        .filter(tick -> tick(Action.REQUEST, Action.NONE, tick == 14)
-                                .isOnControl()))
+                        .filter(tick ->
+                                tick(Action.REQUEST, Action.NONE, tick == 14).isOnControl()))
                 .containsExactly(1, 2, 3, 4, 8, 12, 14, 15, 16, 17);
     }
 

@@ -221,7 +221,8 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
 
         private ConnectionProgress.Action check(OutboundStream stream) {
             int acknowledged = Math.max(stream.acknowledged, stream.sentAtAnyProgress);
-            ConnectionProgress.Action action = stream.progress.tick(stream.sent, acknowledged, 0, hasAnswered, monitor.checks);
+            ConnectionProgress.Action action =
+                    stream.progress.tick(stream.sent, acknowledged, 0, hasAnswered, monitor.checks);
             if (action == ConnectionProgress.Action.REPLACE) {
                 onReplaced.accept(stream);
                 stream.replace();
