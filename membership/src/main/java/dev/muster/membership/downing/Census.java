@@ -6,10 +6,13 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable membership view: the members of this node's data center and their statuses, as this node sees them. A
@@ -23,10 +26,8 @@ import java.util.TreeSet;
  *
  * <p>A member that has not finished starting is neither certain nor possible, whatever its status. It becomes certain
  * only after it is possible for every other member.
- *
- * @param voters the members, sorted by node
  */
-public record Census(List<Voter> voters) {
+public final class Census {
     /** The view without any members. */
     public static final Census EMPTY = new Census(List.of());
 
@@ -37,12 +38,19 @@ public record Census(List<Voter> voters) {
     private static final Set<Phase> STAYING = EnumSet.of(Phase.JOINING, Phase.WEAKLY_UP, Phase.UP);
     private static final Set<Phase> DOWN = EnumSet.of(Phase.DOWN);
 
+    private final List<Voter> voters;
+
+    /** The sets that have been computed. Copying a sorted set is much cheaper than sorting it again. */
+    private final Map<Selection, SortedSet<NodeId>> selections = new ConcurrentHashMap<>();
+
+    private record Selection(Set<Phase> phases, Standing minStanding) {}
+
     /**
      * Creates a view from a sorted copy of the members.
      *
      * @throws IllegalArgumentException if a node occurs more than once
      */
-    public Census {
+    public Census(List<Voter> voters) {
         List<Voter> sorted = new ArrayList<>(voters);
         sorted.sort(Comparator.comparing(Voter::node));
         for (int index = 1; index < sorted.size(); index++) {
@@ -51,7 +59,12 @@ public record Census(List<Voter> voters) {
                         "voters must be distinct, found a duplicate of " + sorted.get(index));
             }
         }
-        voters = List.copyOf(sorted);
+        this.voters = List.copyOf(sorted);
+    }
+
+    /** Returns the members, sorted by node. */
+    public List<Voter> voters() {
+        return voters;
     }
 
     /**
@@ -107,6 +120,13 @@ public record Census(List<Voter> voters) {
     /** Returns whether {@code node} is a member that has not been downed. */
     public boolean isIn(NodeId node) {
         return find(node).filter(voter -> PRESENT.contains(voter.phase())).isPresent();
+    }
+
+    /** Returns whether {@code node} is among the {@link #certain} members. */
+    public boolean isCertain(NodeId node) {
+        return find(node)
+                .filter(voter -> voter.phase() == Phase.UP && Standing.of(voter) == Standing.VOTER)
+                .isPresent();
     }
 
     /** Returns the members that have been downed but not yet removed. */
@@ -187,12 +207,32 @@ public record Census(List<Voter> voters) {
     }
 
     private SortedSet<NodeId> membersIn(Set<Phase> phases, Standing minStanding) {
+        return new TreeSet<>(selections.computeIfAbsent(new Selection(phases, minStanding), this::select));
+    }
+
+    private SortedSet<NodeId> select(Selection selection) {
         SortedSet<NodeId> nodes = new TreeSet<>();
         for (Voter voter : voters) {
-            if (phases.contains(voter.phase()) && Standing.of(voter).compareTo(minStanding) >= 0) {
+            if (selection.phases().contains(voter.phase())
+                    && Standing.of(voter).compareTo(selection.minStanding()) >= 0) {
                 nodes.add(voter.node());
             }
         }
         return nodes;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other || (other instanceof Census census && voters.equals(census.voters));
+    }
+
+    @Override
+    public int hashCode() {
+        return voters.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return voters.toString();
     }
 }

@@ -35,7 +35,7 @@ public record DowningSettings(
     private static final Duration MIN_LEASE = Duration.ofMillis(100);
     private static final Duration MAX_LEASE = Duration.ofMinutes(10);
     private static final int MAX_LEASE_TO_GUARD_RATIO = 100;
-    private static final int RENEWALS_PER_LEASE = 6;
+    public static final int RENEWALS_PER_LEASE = 6;
     /** Long enough to break a tie, during which the winning half has no lease either. */
     private static final int LEASES_UNTIL_UNLEASED_ACTORS_STOP = 5;
 

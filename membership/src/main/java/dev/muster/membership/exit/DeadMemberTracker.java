@@ -2,11 +2,15 @@ package dev.muster.membership.exit;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks which members are proven dead, and schedules the probes that supply the proof. A member is dead if its
@@ -22,7 +26,14 @@ public final class DeadMemberTracker {
 
     private static final int FAST_PROBE_INTERVALS = 2;
 
+    /** The budget of a large cluster, in which slowness can make hundreds of members look silent. */
+    private static final int PROBES_PER_INTERVAL = 3;
+
+    /** Each proven death adds to the budget, so that a dead majority is found while the lease lasts. */
+    private static final int PROBES_PER_DEATH = 3;
+
     private final long intervalNanos;
+    private final SortedSet<NodeId> requestedProbes = new TreeSet<>();
     private final SortedMap<NodeId, ProbeResult> lastProbes = new TreeMap<>();
     /**
      * Members whose port is being probed. A probe may be queued behind others, and a second probe of the same port
@@ -34,6 +45,9 @@ public final class DeadMemberTracker {
     private final SortedSet<NodeId> outlived = new TreeSet<>();
     private final SortedMap<NodeId, Long> connectionClosedNanos = new TreeMap<>();
 
+    private @Nullable Long lastRefillNanos;
+    private int remainingProbes;
+
     private record ProbeResult(long completedNanos, PortStatus portStatus) {}
 
     /**
@@ -43,20 +57,46 @@ public final class DeadMemberTracker {
         this.intervalNanos = intervalNanos;
     }
 
-    /**
-     * Returns whether the port of {@code node} is due for a probe. If so, the probe is marked as in flight and the
-     * caller must perform it.
-     */
-    public boolean startProbeIfDue(long nowNanos, NodeId node) {
+    /** Asks for a probe of a member's port, unless one is running or has just completed. */
+    public void requestProbe(long nowNanos, NodeId node) {
         ProbeResult lastProbe = lastProbes.get(node);
         long delayNanos = connectionClosedNanos.containsKey(node) ? intervalNanos / FAST_PROBE_FACTOR : intervalNanos;
-        boolean isDue = lastProbe == null || nowNanos - lastProbe.completedNanos() >= delayNanos;
-        return isDue && probesInFlight.add(node);
+        if ((lastProbe == null || nowNanos - lastProbe.completedNanos() >= delayNanos)
+                && !probesInFlight.contains(node)) {
+            requestedProbes.add(node);
+        }
+    }
+
+    /**
+     * Returns the requested probes that the caller must perform now, and forgets the others. With a budget, the members
+     * that have waited longest come first.
+     */
+    public List<NodeId> startProbes(long nowNanos, boolean hasBudget) {
+        List<NodeId> started = new ArrayList<>(requestedProbes);
+        requestedProbes.clear();
+        if (hasBudget && !started.isEmpty()) {
+            Long refillNanos = lastRefillNanos;
+            if (refillNanos == null || nowNanos - refillNanos >= intervalNanos) {
+                lastRefillNanos = nowNanos;
+                remainingProbes = PROBES_PER_INTERVAL;
+            }
+            started.sort(Comparator.comparingLong(node -> {
+                ProbeResult lastProbe = lastProbes.get(node);
+                return lastProbe == null ? Long.MIN_VALUE : lastProbe.completedNanos() - nowNanos;
+            }));
+            started.subList(Math.min(remainingProbes, started.size()), started.size())
+                    .clear();
+            remainingProbes -= started.size();
+        }
+        probesInFlight.addAll(started);
+        return started;
     }
 
     public void onProbeResult(long nowNanos, NodeId node, PortStatus portStatus) {
         probesInFlight.remove(node);
+        boolean wasDead = isDead(node);
         lastProbes.put(node, new ProbeResult(nowNanos, portStatus));
+        remainingProbes += !wasDead && isDead(node) ? PROBES_PER_DEATH : 0;
     }
 
     /**
@@ -85,7 +125,7 @@ public final class DeadMemberTracker {
     }
 
     public void markExitReported(NodeId node) {
-        reportedExited.add(node);
+        remainingProbes += reportedExited.add(node) ? PROBES_PER_DEATH : 0;
     }
 
     public boolean isExitReported(NodeId node) {
@@ -139,6 +179,7 @@ public final class DeadMemberTracker {
     public void retainMembers(Collection<NodeId> members) {
         lastProbes.keySet().retainAll(members);
         probesInFlight.retainAll(members);
+        requestedProbes.retainAll(members);
         reportedExited.retainAll(members);
         outlived.retainAll(members);
         connectionClosedNanos.keySet().retainAll(members);

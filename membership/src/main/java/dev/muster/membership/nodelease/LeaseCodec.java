@@ -11,6 +11,7 @@ import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Pure;
+import java.util.BitSet;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -23,9 +24,12 @@ import java.util.TreeSet;
 public final class LeaseCodec {
     private static final int VERSION = 1;
     private static final int MIN_ENTRY_BYTES = 12;
+    private static final int MAX_ROSTER_SIZE = 4096;
     private static final int RENEW = 1;
     private static final int VOTE = 2;
     private static final int RECORD_UPDATE = 3;
+    private static final int POLL = 4;
+    private static final int BALLOT = 5;
     /** The claim kinds in the order of their wire codes, which start at 1. */
     private static final List<Claim.Kind> CLAIM_KINDS =
             List.of(Claim.Kind.UNREACHABLE, Claim.Kind.DEAD, Claim.Kind.EXIT_REPORTED, Claim.Kind.FENCED);
@@ -70,6 +74,7 @@ public final class LeaseCodec {
             vote.outlived().forEach(frame::writeNode);
             if (vote.confirmedNanos() != LeaseMessage.CHALLENGES_UNSUPPORTED) {
                 frame.writeVarint(vote.confirmedNanos()).writeVarint(STANDINGS.indexOf(vote.standing()) + 1L);
+                frame.writeVarint(vote.answersPolls() ? 1 : 0);
             }
         } else if (packet.message() instanceof LeaseMessage.RecordUpdate update) {
             ClusterRecord record = update.record();
@@ -78,10 +83,31 @@ public final class LeaseCodec {
             record.voters().forEach(frame::writeNode);
             frame.writeVarint(record.out().size());
             record.out().forEach(frame::writeNode);
+        } else if (packet.message() instanceof LeaseMessage.Poll poll) {
+            writePoll(frame, poll);
+        } else if (packet.message() instanceof LeaseMessage.Ballot ballot) {
+            frame.writeVarint(BALLOT).writeVarint(ballot.number()).writeVarint(ballot.isRequest() ? 1 : 0);
+            frame.writeVarint(ballot.round()).writeVarint(ballot.rosterVersion());
+            frame.writeVarint(ballot.denied().size());
+            ballot.denied().forEach(frame::writeNode);
+            frame.writeVarint(ballot.recordRevision()).writeVarint(ballot.confirmedNanos());
         } else {
             throw new AssertionError("unhandled " + packet);
         }
         return frame.toBytes();
+    }
+
+    private static void writePoll(FrameWriter frame, LeaseMessage.Poll poll) {
+        frame.writeVarint(POLL).writeVarint(poll.number()).writeVarint(poll.rosterVersion());
+        frame.writeVarint(poll.roster().size());
+        poll.roster().forEach(frame::writeNode);
+        frame.writeBytes(poll.requesters().toByteArray()).writeVarint(poll.recordRevision());
+        LeaseMessage.Certificate certificate = poll.certificate();
+        frame.writeVarint(certificate == null ? 0 : certificate.renewalNumber());
+        if (certificate != null) {
+            frame.writeBytes(certificate.grantors().toByteArray());
+            frame.writeVarint(certificate.recordRevision()).writeVarint(certificate.confirmedNanos());
+        }
     }
 
     /** Returns whether {@code bytes} start with this cluster's header. The rest of the frame is not validated. */
@@ -98,7 +124,7 @@ public final class LeaseCodec {
     public Packet decode(byte[] bytes) {
         FrameReader frame = frames.newReader(bytes);
         NodeId from = frame.readNode();
-        long kind = frame.readVarintAtMost(RECORD_UPDATE);
+        long kind = frame.readVarintAtMost(BALLOT);
         long number = frame.readVarintAtMost(Long.MAX_VALUE);
         if (kind == 0 || number == 0) {
             throw new MalformedFrameException("kind and number must be at least 1, were " + kind + " and " + number);
@@ -106,6 +132,8 @@ public final class LeaseCodec {
         LeaseMessage message = switch ((int) kind) {
             case RENEW -> readRenewal(frame, number);
             case VOTE -> readVote(frame, number);
+            case POLL -> readPoll(frame, number);
+            case BALLOT -> readBallot(frame, number);
             default -> new LeaseMessage.RecordUpdate(readRecord(frame, number));
         };
         return new Packet(from, message);
@@ -150,7 +178,40 @@ public final class LeaseCodec {
         long confirmedNanos = frame.remaining() == 0
                 ? LeaseMessage.CHALLENGES_UNSUPPORTED
                 : frame.readVarintAtMost(RecordConfirmation.VALIDITY_NANOS);
+        Standing standing = readStanding(frame);
+        boolean answersPolls = frame.remaining() > 0 && frame.readVarint() == 1;
         return new LeaseMessage.Vote(
-                number, grant, remainingLeases, recordRevision, outlived, confirmedNanos, readStanding(frame));
+                number, grant, remainingLeases, recordRevision, outlived, confirmedNanos, standing, answersPolls);
+    }
+
+    private static LeaseMessage readPoll(FrameReader frame, long number) {
+        long rosterVersion = frame.readVarintAtMost(Long.MAX_VALUE);
+        List<NodeId> roster = frame.readList(MAX_ROSTER_SIZE, MIN_ENTRY_BYTES - 1, FrameReader::readNode);
+        BitSet requesters = readPositions(frame);
+        long recordRevision = frame.readVarintAtMost(Long.MAX_VALUE);
+        long renewalNumber = frame.readVarintAtMost(Long.MAX_VALUE);
+        LeaseMessage.Certificate certificate = renewalNumber == 0
+                ? null
+                : new LeaseMessage.Certificate(
+                        renewalNumber,
+                        readPositions(frame),
+                        frame.readVarintAtMost(Long.MAX_VALUE),
+                        frame.readVarintAtMost(RecordConfirmation.VALIDITY_NANOS));
+        return new LeaseMessage.Poll(number, rosterVersion, roster, requesters, recordRevision, certificate);
+    }
+
+    private static BitSet readPositions(FrameReader frame) {
+        return BitSet.valueOf(frame.readBytes(MAX_ROSTER_SIZE / Byte.SIZE));
+    }
+
+    private static LeaseMessage readBallot(FrameReader frame, long number) {
+        return new LeaseMessage.Ballot(
+                number,
+                frame.readVarintAtMost(1) == 1,
+                frame.readVarintAtMost(Long.MAX_VALUE),
+                frame.readVarintAtMost(Long.MAX_VALUE),
+                frame.readList(LeaseMessage.MAX_NODES, MIN_ENTRY_BYTES - 1, FrameReader::readNode),
+                frame.readVarintAtMost(Long.MAX_VALUE),
+                frame.readVarintAtMost(RecordConfirmation.VALIDITY_NANOS));
     }
 }

@@ -2,6 +2,7 @@ package dev.muster.membership.nodelease;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Census;
+import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.downing.Picture;
 import dev.muster.membership.downing.Standing;
@@ -11,6 +12,7 @@ import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.record.RecordConfirmation;
 import dev.muster.membership.record.RecordedVoters;
+import dev.muster.membership.rules.PlantedFaults;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -33,6 +35,11 @@ public final class LeaseGrantor {
     private final ExitHints exitHints;
     private final RecordConfirmation confirmation;
     private final long grantDurationNanos;
+    private final PlantedFaults faults;
+
+    /** How much younger a polled grant is taken to be: the delay of its lease, with the same allowance for drift. */
+    private final long polledDelayNanos;
+
     private final RecordedVoters recordedVoters;
     private final SortedSet<NodeId> unreachableExiting = new TreeSet<>();
     private final SortedMap<NodeId, Long> lastGrantNanos = new TreeMap<>();
@@ -41,36 +48,38 @@ public final class LeaseGrantor {
     private final SortedSet<NodeId> activeClaimants = new TreeSet<>();
 
     private long votersChangedNanos;
+    private boolean mayHavePolledLeases;
     private Standing ownStanding = Standing.VOTER;
 
     /** A node's latest renewal, and those of its claims that this node has accepted. */
     private record AcceptedClaims(LeaseMessage.Renew renewal, SortedMap<NodeId, Claim.Kind> kinds) {}
 
-    /**
-     * Creates a grantor that treats a lease as expired {@code grantDurationNanos} after granting it. That duration must
-     * include the guard for clock drift.
-     */
     public LeaseGrantor(
             NodeId self,
             DeadMemberTracker deadMembers,
             ExitHints exitHints,
             RecordedVoters recordedVoters,
             RecordConfirmation confirmation,
-            long grantDurationNanos,
+            DowningSettings settings,
+            PlantedFaults faults,
             long nowNanos) {
         this.recordedVoters = recordedVoters;
         this.self = self;
         this.deadMembers = deadMembers;
         this.exitHints = exitHints;
         this.confirmation = confirmation;
-        this.grantDurationNanos = grantDurationNanos;
+        this.grantDurationNanos = settings.lease().plus(settings.guard()).toNanos();
+        this.polledDelayNanos = grantDurationNanos / DowningSettings.RENEWALS_PER_LEASE;
+        this.faults = faults;
         this.votersChangedNanos = nowNanos;
     }
 
     /** Notes whether the set of voters has changed, and which exiting members have become unreachable. */
     public void onViewChanged(long nowNanos, Picture last, Picture next) {
+        mayHavePolledLeases = ClusterSize.isLarge(
+                Math.max(last.census().voters().size(), next.census().voters().size()), faults);
         if (!Standing.haveSameVoters(last.census(), next.census())) {
-            votersChangedNanos = nowNanos;
+            onVotersChanged(nowNanos);
         }
         ownStanding = next.census().find(self).map(Standing::of).orElse(Standing.STARTING);
         for (NodeId node : next.accused()) {
@@ -85,16 +94,20 @@ public final class LeaseGrantor {
      * still be acting on grants from members that no longer count.
      */
     public void onVotersChanged(long nowNanos) {
-        votersChangedNanos = nowNanos;
+        votersChangedNanos = later(votersChangedNanos, nowNanos + (mayHavePolledLeases ? polledDelayNanos : 0));
+    }
+
+    private static long later(long leftNanos, long rightNanos) {
+        return leftNanos - rightNanos > 0 ? leftNanos : rightNanos;
     }
 
     private static boolean isExiting(Census census, NodeId node) {
         return census.find(node).filter(voter -> voter.phase() == Phase.EXITING).isPresent();
     }
 
-    /** Returns the time after which a granted lease has certainly expired: the lease period plus the guard. */
+    /** Returns the time after which any lease that was granted until now has certainly expired. */
     public long grantDurationNanos() {
-        return grantDurationNanos;
+        return grantDurationNanos + (mayHavePolledLeases ? polledDelayNanos : 0);
     }
 
     /**
@@ -147,17 +160,14 @@ public final class LeaseGrantor {
             LeaseMessage.Renew renewal,
             Collection<NodeId> inheritedVictims,
             LeaseOutputs outputs) {
-        boolean isDenied =
-                hasAcceptedClaimOn(from) || inheritedVictims.contains(from) || unreachableExiting.contains(from);
+        boolean isDenied = isDenied(from, inheritedVictims);
         SortedMap<NodeId, Claim.Kind> accepted = new TreeMap<>();
         List<RemainingLease> remainingLeases = new ArrayList<>();
         for (Claim claim : renewal.claims()) {
             Claim.Kind previous = acceptedClaimsFrom(from).get(claim.node());
             if (isDenied && previous != null) {
                 accepted.put(claim.node(), previous);
-            } else if (!isDenied
-                    && !claim.node().equals(self)
-                    && (previous != null || acceptsClaim(nowNanos, claim, outputs))) {
+            } else if (!isDenied && !claim.node().equals(self) && (previous != null || acceptsClaim(nowNanos, claim))) {
                 accepted.put(claim.node(), claim.kind());
                 remainingLeases.add(new RemainingLease(claim.node(), remainingLeaseNanos(nowNanos, claim)));
             }
@@ -172,7 +182,7 @@ public final class LeaseGrantor {
         }
         storeClaims(from, new AcceptedClaims(renewal, accepted));
         if (!isDenied) {
-            lastGrantNanos.put(from, nowNanos);
+            lastGrantNanos.merge(from, nowNanos, LeaseGrantor::later);
         }
         List<NodeId> outlived = isDenied || renewal.claims().isEmpty()
                 ? List.of()
@@ -189,20 +199,36 @@ public final class LeaseGrantor {
                         recordedVoters.record().revision(),
                         outlived,
                         confirmation.ownRemainingNanos(nowNanos),
-                        ownStanding));
+                        ownStanding,
+                        true));
+    }
+
+    private boolean isDenied(NodeId node, Collection<NodeId> inheritedVictims) {
+        return hasAcceptedClaimOn(node) || inheritedVictims.contains(node) || unreachableExiting.contains(node);
+    }
+
+    /**
+     * Votes on a request that a poll lists, and returns whether it is granted. A poll can be older than the proof of a
+     * member's death, so it does not refute that proof as a direct renewal does.
+     */
+    boolean grantPolled(long nowNanos, NodeId node, Collection<NodeId> inheritedVictims) {
+        exitHints.onRenewalReceived(nowNanos, node);
+        boolean isGranted = !isDenied(node, inheritedVictims) && !deadMembers.isDead(node);
+        if (isGranted) {
+            lastGrantNanos.put(node, nowNanos + polledDelayNanos);
+        }
+        return isGranted;
     }
 
     /**
      * Accepts a claim that a member is dead only if this node has proof of the death or misses the member's renewals
      * too. Without proof, it also starts a probe. All other claims are accepted without a check.
      */
-    private boolean acceptsClaim(long nowNanos, Claim claim, LeaseOutputs outputs) {
+    private boolean acceptsClaim(long nowNanos, Claim claim) {
         if (claim.kind() != Claim.Kind.DEAD || deadMembers.isDead(claim.node())) {
             return true;
         }
-        if (deadMembers.startProbeIfDue(nowNanos, claim.node())) {
-            outputs.probePort(claim.node());
-        }
+        deadMembers.requestProbe(nowNanos, claim.node());
         return exitHints.isSilent(nowNanos, claim.node());
     }
 
@@ -217,7 +243,7 @@ public final class LeaseGrantor {
      */
     public long remainingLeaseNanos(long nowNanos, NodeId node) {
         long grantNanos = lastGrantNanos.getOrDefault(node, votersChangedNanos);
-        long last = grantNanos - votersChangedNanos > 0 ? grantNanos : votersChangedNanos;
+        long last = later(grantNanos, votersChangedNanos);
         return deadMembers.isDead(node) ? 0 : Math.max(0, last + grantDurationNanos - nowNanos);
     }
 
@@ -242,8 +268,12 @@ public final class LeaseGrantor {
 
     /** Returns whether this node has made or accepted a claim on {@code node}, and so must not grant it a lease. */
     public boolean hasAcceptedClaimOn(NodeId node) {
-        return activeClaimants.stream()
-                .anyMatch(claimant -> acceptedClaimsFrom(claimant).containsKey(node));
+        return !activeClaimants.isEmpty()
+                && activeClaimants.stream().anyMatch(claimant -> hasAcceptedClaim(claimant, node));
+    }
+
+    public boolean hasAcceptedClaim(NodeId claimant, NodeId node) {
+        return acceptedClaimsFrom(claimant).containsKey(node);
     }
 
     /**

@@ -13,9 +13,7 @@ import dev.muster.membership.record.ClusterRecordUpdater;
 import dev.muster.membership.record.RecordedVoters;
 import dev.muster.membership.rules.DowningRule;
 import dev.muster.membership.rules.PlantedFaults;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -98,6 +96,24 @@ public final class LeaseHolder {
     public void onRenewalSent(long nowNanos, long renewalNumber) {
         lease.onRenewalSent(nowNanos, renewalNumber, self);
         evaluateRenewal(nowNanos, renewalNumber);
+    }
+
+    /** Notes a request to a collector, which only {@link #onCertificate} answers. */
+    void onRequestSent(long nowNanos, long renewalNumber) {
+        lease.onRenewalSent(nowNanos, renewalNumber, self);
+    }
+
+    /**
+     * Counts the grants for a request, whose lease begins {@code startDelayNanos} after it was sent, but not in the
+     * future. Returns whether the grants are a quorum that has arrived in time.
+     */
+    boolean onCertificate(long nowNanos, long renewalNumber, SortedSet<NodeId> grantors, long startDelayNanos) {
+        lease.onCertificate(nowNanos, renewalNumber, grantors, startDelayNanos);
+        grantors.forEach(voter -> onVote(nowNanos, renewalNumber, voter, true));
+        long previousExpiryNanos = lease.expiryNanos();
+        boolean isTimely = lease.mayStillGiveLease(nowNanos, renewalNumber);
+        evaluateRenewal(nowNanos, renewalNumber);
+        return isTimely && (lease.expiryNanos() != previousExpiryNanos || jointQuorum.isQuorum(grantors));
     }
 
     /** Stores a grant. The caller must call {@link #countGrants} afterward, but may do so once for many grants. */
@@ -224,10 +240,13 @@ public final class LeaseHolder {
      * it expires here before it expires for the voters that granted it. Not thread safe.
      */
     static final class OwnLease {
-        private static final int MAX_PENDING_RENEWALS = 16;
+        private static final int MAX_PENDING_RENEWALS = 24;
 
         private final long leaseDurationNanos;
-        private final Deque<PendingRenewal> pendingRenewals = new ArrayDeque<>();
+
+        /** The newest renewal comes first. */
+        private final List<PendingRenewal> pendingRenewals = new ArrayList<>();
+
         private long expiryNanos;
 
         /**
@@ -248,9 +267,9 @@ public final class LeaseHolder {
         void onRenewalSent(long nowNanos, long renewalNumber, NodeId self) {
             SortedSet<NodeId> grantors = new TreeSet<>();
             grantors.add(self);
-            pendingRenewals.addFirst(new PendingRenewal(renewalNumber, nowNanos, grantors));
+            pendingRenewals.add(0, new PendingRenewal(renewalNumber, nowNanos, grantors));
             if (pendingRenewals.size() > MAX_PENDING_RENEWALS) {
-                pendingRenewals.removeLast();
+                pendingRenewals.remove(MAX_PENDING_RENEWALS);
             }
         }
 
@@ -260,6 +279,22 @@ public final class LeaseHolder {
                     renewal.grantors().add(voter);
                 }
             }
+        }
+
+        /** Adds the grants for a request. Only its first certificate moves its start, unless it is a whole lease late. */
+        void onCertificate(long nowNanos, long renewalNumber, SortedSet<NodeId> grantors, long startDelayNanos) {
+            pendingRenewals.replaceAll(renewal -> {
+                if (renewal.renewalNumber() != renewalNumber) {
+                    return renewal;
+                }
+                boolean isFirst = renewal.grantors().size() == 1;
+                renewal.grantors().addAll(grantors);
+                long delayNanos =
+                        isFirst && renewal.grantors().size() > 1 && nowNanos - renewal.sentNanos() < leaseDurationNanos
+                                ? Math.min(startDelayNanos, nowNanos - renewal.sentNanos())
+                                : 0;
+                return new PendingRenewal(renewalNumber, renewal.sentNanos() + delayNanos, renewal.grantors());
+            });
         }
 
         /** Returns whether a quorum has granted the given renewal and a lease based on it would still be valid. */

@@ -4,7 +4,9 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordChallenge;
+import java.util.BitSet;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A message of the lease protocol. Each node numbers its renewals, so that receivers can recognize late messages. Every
@@ -56,6 +58,7 @@ public sealed interface LeaseMessage {
      * @param confirmedNanos the time left of the voter's own confirmation of the record, or
      *     {@link #CHALLENGES_UNSUPPORTED}
      * @param standing the sender's own standing
+     * @param answersPolls whether the voter's release answers a {@link Poll}
      */
     record Vote(
             long number,
@@ -64,7 +67,8 @@ public sealed interface LeaseMessage {
             long recordRevision,
             List<NodeId> outlived,
             long confirmedNanos,
-            Standing standing)
+            Standing standing,
+            boolean answersPolls)
             implements LeaseMessage {
         public Vote {
             requireNumber(number);
@@ -72,6 +76,60 @@ public sealed interface LeaseMessage {
             requireBounded("outlived members", outlived.size());
             remainingLeases = List.copyOf(remainingLeases);
             outlived = List.copyOf(outlived);
+        }
+    }
+
+    /**
+     * Asks a member to grant the leases of many others at once; see {@link LeasePolls}. Members are named by their
+     * positions in the collector's roster. The sets must not be modified.
+     *
+     * @param number the collector's round
+     * @param roster the sorted members that are polled; empty if the receiver has acknowledged {@code rosterVersion}
+     * @param certificate the result of an earlier round for the receiver, if it was among the requesters
+     */
+    record Poll(
+            long number,
+            long rosterVersion,
+            List<NodeId> roster,
+            BitSet requesters,
+            long recordRevision,
+            @Nullable Certificate certificate)
+            implements LeaseMessage {
+        public Poll {
+            requireNumber(number);
+            roster = List.copyOf(roster);
+        }
+    }
+
+    /**
+     * The members that have granted a lease after its request had reached the collector.
+     *
+     * @param recordRevision the highest revision among the voters. The grants count only if the receiver has it too
+     * @param confirmedNanos the longest time that was left of a voter's own confirmation of the record
+     */
+    record Certificate(long renewalNumber, BitSet grantors, long recordRevision, long confirmedNanos) {}
+
+    /**
+     * Answers a {@link Poll}, or requests a lease in the next one, or both.
+     *
+     * @param number the number of the sender's renewal
+     * @param round the poll whose requesters the sender grants, or 0
+     * @param rosterVersion the version of the receiver's roster that the sender has, or 0
+     * @param denied the requesters that get no lease
+     */
+    record Ballot(
+            long number,
+            boolean isRequest,
+            long round,
+            long rosterVersion,
+            List<NodeId> denied,
+            long recordRevision,
+            long confirmedNanos)
+            implements LeaseMessage {
+        public Ballot {
+            requireNumber(number);
+            requireBounded("denied members", denied.size());
+            denied = List.copyOf(denied);
         }
     }
 

@@ -2,9 +2,7 @@ package dev.muster.membership.nodelease;
 
 import dev.muster.membership.NodeId;
 
-/** Collects what the lease protocol needs done, in order. */
+/** Collects the messages of the lease protocol, in order. */
 public interface LeaseOutputs {
     void send(NodeId to, LeaseMessage message);
-
-    void probePort(NodeId node);
 }

@@ -11,17 +11,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when this node sends a lease renewal, and to which members. A routine renewal goes only to a
- * quorum, and to the remaining members only if that yields too few grants. For a skipped member, this is
- * the same as a lost or late message, so safety does not depend on it. Not thread safe.
+ * Decides when this node sends a direct lease renewal, and to which members. A routine renewal goes only to a quorum, and
+ * to the remaining members only if that yields too few grants. With {@link LeasePolls}, it goes only to the members that
+ * need an {@linkplain Announcements announcement}. For a skipped member, this is the same as a lost or late message, so
+ * safety does not depend on it. Not thread safe.
  */
 public final class RenewalScheduler {
-    private static final int MAX_SMALL_CLUSTER_SIZE = 32;
     /** In a large cluster, a routine renewal goes to a majority plus one in this many members. */
     private static final int MARGIN_DIVISOR = 20;
 
     private final NodeId self;
     private final LeaseHolder holder;
+    private final LeasePolls polls;
+    private final Announcements announcements;
     private final PlantedFaults faults;
     private final long leaseDurationNanos;
     private final long intervalNanos;
@@ -36,12 +38,19 @@ public final class RenewalScheduler {
     private boolean isUrgent;
 
     public RenewalScheduler(
-            NodeId self, DowningSettings settings, LeaseHolder holder, PlantedFaults faults, long nowNanos) {
+            NodeId self,
+            DowningSettings settings,
+            LeaseHolder holder,
+            LeasePolls polls,
+            PlantedFaults faults,
+            long nowNanos) {
         this.self = self;
         this.holder = holder;
         this.faults = faults;
         this.leaseDurationNanos = settings.lease().toNanos();
         this.intervalNanos = settings.renewInterval().toNanos();
+        this.polls = polls;
+        this.announcements = new Announcements(intervalNanos);
         this.nextRenewalNanos = nowNanos;
     }
 
@@ -53,20 +62,63 @@ public final class RenewalScheduler {
         isUrgent = true;
     }
 
-    public boolean isLargeCluster(int memberCount) {
-        return memberCount > MAX_SMALL_CLUSTER_SIZE || faults.disables(DowningRule.SMALL_CLUSTERS_COUNT_AT_ONCE);
+    /** Sends the next renewal to all members, also with polls, because this node needs their direct grants again. */
+    public void requestGrantsOfAll() {
+        announcements.restart();
+        isUrgent = true;
     }
 
-    public void onVote(NodeId voter) {
+    private boolean isLargeCluster(int memberCount) {
+        return ClusterSize.isLarge(memberCount, faults);
+    }
+
+    public void onVote(NodeId voter, LeaseMessage.Vote vote) {
         silentMembers.remove(voter);
+        if (vote.grant() == LeaseMessage.Grant.GRANTED) {
+            announcements.onGrant(voter, vote.number());
+        }
     }
 
     public boolean isDue(long nowNanos) {
         return isUrgent || nowNanos - nextRenewalNanos >= 0;
     }
 
-    /** Sends {@code renewal} to all of {@code members}, or to a subset if the renewal is routine. */
-    public void send(long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, LeaseOutputs outputs) {
+    /** Each change of the claims goes to all members, so a large cluster collects those of a sixth of an interval. */
+    public boolean mayChangeClaims(long nowNanos) {
+        return !polls.isActive()
+                || latestRenewal == null
+                || latestRenewal.claims().isEmpty()
+                || nextRenewalNanos - nowNanos <= intervalNanos * 5 / 6;
+    }
+
+    /**
+     * Sends {@code renewal} to all of {@code members}, or to a subset if the renewal is routine. Returns false if polls
+     * have made it unnecessary.
+     */
+    public boolean send(long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, LeaseOutputs outputs) {
+        boolean isPolled = polls.isActive() && renewal.claims().isEmpty();
+        if (!isPolled || latestRenewal == null || latestRenewal.standing() != renewal.standing()) {
+            announcements.restart();
+        }
+        skippedMembers.clear();
+        boolean isSent = true;
+        if (isPolled) {
+            SortedSet<NodeId> others = new TreeSet<>(members);
+            others.remove(self);
+            SortedSet<NodeId> recipients = announcements.selectRecipients(nowNanos, renewal.number(), others);
+            recipients.forEach(node -> outputs.send(node, renewal));
+            isSent = !recipients.isEmpty() || others.isEmpty();
+        } else {
+            sendToQuorum(nowNanos, renewal, members, outputs);
+        }
+        latestRenewal = renewal;
+        nextRenewalNanos = nowNanos + intervalNanos;
+        isUrgent = false;
+        return isSent;
+    }
+
+    private void sendToQuorum(
+            long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, LeaseOutputs outputs) {
         boolean wasRecentlyRenewed = holder.expiryNanos() - nowNanos > leaseDurationNanos - 2 * intervalNanos;
         boolean isRoutine = !isUrgent
                 && renewal.claims().isEmpty()
@@ -77,8 +129,6 @@ public final class RenewalScheduler {
         SortedSet<NodeId> recipients = maySkipMembers ? selectRecipients(members, renewal.number()) : members;
         silentMembers.addAll(recipients);
         silentMembers.remove(self);
-        latestRenewal = renewal;
-        skippedMembers.clear();
         for (NodeId node : members) {
             if (!recipients.contains(node) && !node.equals(self)) {
                 skippedMembers.add(node);
@@ -86,8 +136,6 @@ public final class RenewalScheduler {
                 outputs.send(node, renewal);
             }
         }
-        nextRenewalNanos = nowNanos + intervalNanos;
-        isUrgent = false;
     }
 
     /**

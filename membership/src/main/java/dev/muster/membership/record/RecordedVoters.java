@@ -41,6 +41,10 @@ public final class RecordedVoters {
     private Set<NodeId> formerMembers = Set.of();
 
     private boolean isAnswering;
+
+    /** The view that the record was last found to reflect, which saves computing that at every tick. */
+    private @Nullable Census recordedView;
+
     private @Nullable ClusterRecord pendingWrite;
 
     public RecordedVoters(NodeId self, PlantedFaults faults) {
@@ -91,6 +95,7 @@ public final class RecordedVoters {
             return false;
         }
         record = next;
+        recordedView = null;
         isAnswering = RecordMarks.isAnswering(next);
         formerMembers = new HashSet<>(RecordMarks.formerMembers(next));
         potentialVoters.removeAll(formerMembers);
@@ -114,6 +119,7 @@ public final class RecordedVoters {
     }
 
     public void onViewChanged(Census census) {
+        recordedView = null;
         if (!hasRecord()) {
             potentialVoters.clear();
         }
@@ -161,7 +167,7 @@ public final class RecordedVoters {
 
     /** Returns whether there is a record but no member is up or leaving, as when this node is the last one to exit. */
     public boolean hasNoVotersLeft(Census census) {
-        return hasRecord() && census.settled().isEmpty() && !census.certain().contains(self);
+        return hasRecord() && !census.isCertain(self) && census.settled().isEmpty();
     }
 
     /** Returns whether the record has a voter that is not in {@code census} and that this node did not see leave. */
@@ -180,7 +186,7 @@ public final class RecordedVoters {
         boolean mayWrite = record.voters().isEmpty()
                 ? hasRecord() || hasLease
                 : record.voters().contains(self);
-        if (!mayWrite || !Standing.isVoter(census, self)) {
+        if (!mayWrite || census.equals(recordedView) || !Standing.isVoter(census, self)) {
             return Optional.empty();
         }
         SortedSet<NodeId> voters = census.settled();
@@ -199,6 +205,7 @@ public final class RecordedVoters {
             }
         }
         boolean isUnchanged = record.voters().equals(voters) && record.out().equals(nextFormerMembers);
+        recordedView = isUnchanged ? census : null;
         return isUnchanged || voters.size() > ClusterRecord.MOST_VOTERS
                 ? Optional.empty()
                 : Optional.of(record.next(record.clusterId(), voters, nextFormerMembers));

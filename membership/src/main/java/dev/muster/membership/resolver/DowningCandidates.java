@@ -19,6 +19,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /**
@@ -104,7 +105,8 @@ final class DowningCandidates {
             long nowNanos,
             Census census,
             Judgement judgement,
-            Function<DowningReason, Collection<NodeId>> findMembers) {
+            Function<DowningReason, Collection<NodeId>> findMembers,
+            BiPredicate<NodeId, NodeId> hasClaimed) {
         if (judgement.isLost()) {
             reconnectingUntilNanos = nowNanos + LEASES_AFTER_LATENESS * leaseNanos;
         }
@@ -119,7 +121,7 @@ final class DowningCandidates {
                 waiting.addAll(members);
             }
         }
-        removeIfTurnHasCome(nowNanos, waiting, census, judgement);
+        removeIfTurnHasCome(nowNanos, waiting, census, judgement, hasClaimed);
         SortedMap<NodeId, Claim.Kind> claims = new TreeMap<>();
         found.forEach((reason, members) -> members.forEach(node -> {
             if (reason.turn == DowningReason.Turn.IGNORES || !waiting.contains(node)) {
@@ -138,16 +140,26 @@ final class DowningCandidates {
         return (isStable || faults.disables(DowningRule.STABLE_PERIOD)) && nowNanos - reconnectingUntilNanos >= 0;
     }
 
-    private void removeIfTurnHasCome(long nowNanos, SortedSet<NodeId> waiting, Census census, Judgement judgement) {
+    private void removeIfTurnHasCome(
+            long nowNanos,
+            SortedSet<NodeId> waiting,
+            Census census,
+            Judgement judgement,
+            BiPredicate<NodeId, NodeId> hasClaimed) {
         candidateSinceNanos.keySet().retainAll(waiting);
         if (!waiting.isEmpty()) {
             List<NodeId> order = downingOrder(census);
             order.removeAll(waiting);
             order.removeAll(judgement.victims());
             int turn = order.indexOf(self);
-            waiting.removeIf(node ->
-                    nowNanos - candidateSinceNanos.computeIfAbsent(node, first -> nowNanos) >= turn * turnDelayNanos
-                            && turn >= 0);
+            waiting.removeIf(node -> {
+                // Every claimant renews with all members, so a slow decision must not attract more and more of them.
+                boolean isTaken = turn >= FIRST_RESPONDERS
+                        && order.subList(0, turn).stream().anyMatch(earlier -> hasClaimed.test(earlier, node));
+                long delayNanos = turn * (isTaken ? leaseNanos : turnDelayNanos);
+                return nowNanos - candidateSinceNanos.computeIfAbsent(node, first -> nowNanos) >= delayNanos
+                        && turn >= 0;
+            });
         }
     }
 

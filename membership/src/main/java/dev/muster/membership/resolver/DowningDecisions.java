@@ -147,10 +147,8 @@ final class DowningDecisions {
             boolean isDown = !census.isIn(node);
             if (isDown && deadMembers.isDead(node)) {
                 reportFencedOnce(node, outputs);
-            } else if (!(isDown && reportedFenced.contains(node))
-                    && !node.equals(self)
-                    && deadMembers.startProbeIfDue(nowNanos, node)) {
-                outputs.add(new DowningOutput.ProbePort(node));
+            } else if (!(isDown && reportedFenced.contains(node)) && !node.equals(self)) {
+                deadMembers.requestProbe(nowNanos, node);
             }
         }
     }

@@ -14,11 +14,12 @@ import dev.muster.membership.downing.Voter;
 import dev.muster.membership.exit.DeadMemberTracker;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.exit.ExitHints;
+import dev.muster.membership.nodelease.ClusterSize;
 import dev.muster.membership.nodelease.LeaseGrantor;
 import dev.muster.membership.nodelease.LeaseHolder;
 import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
-import dev.muster.membership.nodelease.LeaseOutputs;
+import dev.muster.membership.nodelease.LeasePolls;
 import dev.muster.membership.nodelease.RenewalScheduler;
 import dev.muster.membership.nodelease.Standings;
 import dev.muster.membership.record.ClusterRecord;
@@ -60,7 +61,7 @@ import java.util.function.Predicate;
  *            removed by Pekko <-- downed <-- a quorum acknowledges -- FENCED
  * }</pre>
  *
- * <p>{@link LeaseHolder} and {@link RenewalScheduler} obtain this node's lease, and {@link LeaseGrantor} votes on the
+ * <p>{@link LeaseHolder}, {@link RenewalScheduler} and {@link LeasePolls} obtain this node's lease, and {@link LeaseGrantor} votes on the
  * renewals of other nodes. {@link DowningReason} lists why a member is claimed, {@link ClaimTracker} collects the
  * votes on those claims, and {@link DowningDecisions} downs the members. {@link RecordedVoters} and
  * {@link ClusterRecordUpdater} handle the cluster record in the store, which breaks ties and lets the survivors of a
@@ -76,15 +77,13 @@ import java.util.function.Predicate;
  */
 @Pure
 public final class DowningStateMachine {
-    private static final long UID_MULTIPLIER = 0x9E3779B97F4A7C15L;
-    private static final int RENEWAL_START_BITS = 41;
-
     private final NodeId self;
     private final DowningSettings settings;
     private final PlantedFaults faults;
     private final Standings standings;
     private final LeaseHolder holder;
     private final RenewalScheduler renewals;
+    private final LeasePolls polls;
     private final DeadMemberTracker deadMembers;
     private final ExitHints exitHints;
     private final RecordConfirmation confirmation;
@@ -124,30 +123,18 @@ public final class DowningStateMachine {
         this.confirmation = new RecordConfirmation(nowNanos);
         this.recordUpdater = new ClusterRecordUpdater(self, recordedVoters, confirmation, settings, faults, nowNanos);
         this.holder = new LeaseHolder(self, settings, deadMembers, recordedVoters, recordUpdater, faults, nowNanos);
-        this.renewals = new RenewalScheduler(self, settings, holder, faults, nowNanos);
         this.grantor = new LeaseGrantor(
-                self,
-                deadMembers,
-                exitHints,
-                recordedVoters,
-                confirmation,
-                settings.lease().plus(settings.guard()).toNanos(),
-                nowNanos);
+                self, deadMembers, exitHints, recordedVoters, confirmation, settings, faults, nowNanos);
+        this.polls = new LeasePolls(
+                self, settings, holder, grantor, recordedVoters, confirmation, deadMembers, faults, nowNanos);
+        this.renewals = new RenewalScheduler(self, settings, holder, polls, faults, nowNanos);
         this.candidates = new DowningCandidates(self, settings, faults, nowNanos);
         this.leaseless = new LeaselessMembers(settings.lease().toNanos());
         this.externalLease = new ExternalLease(settings.strategy());
         this.decisions = new DowningDecisions(self, deadMembers, claimTracker, holder.jointQuorum(), grantor, faults);
         this.judgement = Judgement.of(picture, settings.strategy());
         this.publishedExpiryNanos = nowNanos;
-        this.renewalNumber = renewalBase(self);
-    }
-
-    /**
-     * Returns the number after which a node's renewals begin. It depends on the uid, because a vote is sent to an
-     * address, and one for an earlier node at that address must not be taken for a grant.
-     */
-    static long renewalBase(NodeId node) {
-        return (node.uid() * UID_MULTIPLIER) >>> (Long.SIZE - RENEWAL_START_BITS);
+        this.renewalNumber = LeasePolls.numberBase(self);
     }
 
     /**
@@ -180,6 +167,7 @@ public final class DowningStateMachine {
         judgement = Judgement.of(next, recordUpdater.effectiveStrategy(picture.census()));
         suspected = next.doubted();
         holder.onViewChanged(nowNanos, next.census());
+        polls.onViewChanged(next.census(), suspected);
         exitHints.onViewChanged(nowNanos, next);
         grantor.onViewChanged(nowNanos, previous, next);
         if (!previous.census().present().equals(next.census().present()) || standings.own() != announcedStanding) {
@@ -188,6 +176,9 @@ public final class DowningStateMachine {
         for (Voter voter : previous.census().voters()) {
             if (next.census().find(voter.node()).isEmpty()) {
                 decisions.onMemberRemoved(nowNanos, voter, outputs);
+                if (standings.own() == Standing.STARTED) {
+                    renewals.requestGrantsOfAll();
+                }
             }
         }
         pruneRemovedMembers();
@@ -271,10 +262,13 @@ public final class DowningStateMachine {
             }
             if (message instanceof LeaseMessage.Renew renewal) {
                 grantor.onRenewal(nowNanos, from, renewal, decisions.inheritedVictims(), new Sink(outputs));
-                if (noteRecordSupport(from, renewal.recordRevision())
-                        && renewal.recordRevision() < recordedVoters.record().revision()) {
-                    sendRecord(from, outputs);
-                }
+                sendRecordIfNewer(from, renewal.recordRevision(), outputs);
+            } else if (message instanceof LeaseMessage.Poll poll) {
+                polls.onPoll(nowNanos, from, poll, new Sink(outputs));
+                sendRecordIfNewer(from, poll.recordRevision(), outputs);
+            } else if (message instanceof LeaseMessage.Ballot ballot) {
+                polls.onBallot(nowNanos, from, ballot);
+                sendRecordIfNewer(from, ballot.recordRevision(), outputs);
             } else if (message instanceof LeaseMessage.Vote vote) {
                 if (!isMisdirected) {
                     onVote(nowNanos, from, vote);
@@ -286,10 +280,7 @@ public final class DowningStateMachine {
                 throw new AssertionError("unhandled " + message);
             }
         }
-        boolean canWaitForTick =
-                renewals.isLargeCluster(picture.census().voters().size())
-                        && !renewals.isDue(nowNanos)
-                        && holder.expiryNanos() == publishedExpiryNanos;
+        boolean canWaitForTick = isLarge() && !renewals.isDue(nowNanos) && holder.expiryNanos() == publishedExpiryNanos;
         assert !canWaitForTick || isLeaseSound(nowNanos) : "an unsound lease in " + this;
         return canWaitForTick ? outputs : advance(nowNanos, outputs);
     }
@@ -421,15 +412,17 @@ public final class DowningStateMachine {
         grantor.setOwnClaims(renewal, kinds);
         SortedSet<NodeId> living = picture.census().present();
         living.removeIf(node -> !node.equals(self) && deadMembers.isDead(node));
-        renewals.send(nowNanos, renewal, living, new Sink(outputs));
-        holder.onRenewalSent(nowNanos, renewalNumber);
-        if (recordedVoters.hasRecord()) {
-            confirmation.onRenewalSent(nowNanos, renewalNumber);
+        if (renewals.send(nowNanos, renewal, living, new Sink(outputs))) {
+            holder.onRenewalSent(nowNanos, renewalNumber);
+            if (recordedVoters.hasRecord()) {
+                confirmation.onRenewalSent(nowNanos, renewalNumber);
+            }
         }
     }
 
     private void onVote(long nowNanos, NodeId from, LeaseMessage.Vote vote) {
-        renewals.onVote(from);
+        renewals.onVote(from, vote);
+        polls.onVote(from, vote.answersPolls());
         noteRecordSupport(from, vote.recordRevision());
         recordUpdater.onVote(from, vote.number(), vote.confirmedNanos());
         claimTracker.onVote(nowNanos, from, vote);
@@ -449,6 +442,17 @@ public final class DowningStateMachine {
             recordUpdater.noteRecordSupport(node);
         }
         return isSupported;
+    }
+
+    private void sendRecordIfNewer(NodeId to, long reportedRevision, List<DowningOutput> outputs) {
+        if (noteRecordSupport(to, reportedRevision)
+                && reportedRevision < recordedVoters.record().revision()) {
+            sendRecord(to, outputs);
+        }
+    }
+
+    private boolean isLarge() {
+        return ClusterSize.isLarge(picture.census().voters().size(), faults);
     }
 
     private void sendRecord(NodeId to, List<DowningOutput> outputs) {
@@ -497,17 +501,24 @@ public final class DowningStateMachine {
             if (holder.excludeDeadMembers(nowNanos, dead, picture.census())) {
                 grantor.onVotersChanged(nowNanos);
             }
-            trackOutlivedMembers(nowNanos, outputs);
+            trackOutlivedMembers(nowNanos);
+            deadMembers
+                    .startProbes(nowNanos, isLarge())
+                    .forEach(node -> outputs.add(new DowningOutput.ProbePort(node)));
             inheritVanishedMembers();
             overdue = leaseless.findOverdue(nowNanos, holder.hasLease(nowNanos), picture.census(), recordedVoters);
             SortedSet<NodeId> unwanted = new TreeSet<>(overdue);
             unwanted.addAll(exitHints.findPresumedDead(nowNanos));
             decisions.withdrawObsoleteDecisions(picture.census(), judgement, unwanted);
-            updateClaims(nowNanos);
+            boolean mayChangeClaims = renewals.mayChangeClaims(nowNanos);
+            if (mayChangeClaims) {
+                updateClaims(nowNanos);
+            }
             if (renewals.isDue(nowNanos)) {
                 sendRenewal(nowNanos, outputs);
             }
             renewals.sendDeferredIfNoQuorum(nowNanos, new Sink(outputs));
+            polls.tick(nowNanos, new Sink(outputs));
             evictClaimedMembersIfNoQuorum(nowNanos, outputs);
             // Another cluster may form as soon as the record has no voters.
             if (recordedVoters.hasNoVotersLeft(picture.census()) || recordUpdater.isBlockedByOtherCluster()) {
@@ -518,7 +529,9 @@ public final class DowningStateMachine {
             if (holder.hasLease(nowNanos) || !holder.jointQuorum().isQuorumImpossible()) {
                 recordUpdater.syncRecord(nowNanos, picture.census(), holder.hasLease(nowNanos), new Sink(outputs));
             }
-            decideReadyClaims(nowNanos, outputs);
+            if (mayChangeClaims) {
+                decideReadyClaims(nowNanos, outputs);
+            }
             decisions.executeAcknowledgedDecisions(nowNanos, outputs);
             reportLeaseTransition(nowNanos, outputs);
             holder.findSelfDowningReason(nowNanos, judgement, isWaitingForStore())
@@ -584,23 +597,21 @@ public final class DowningStateMachine {
     /**
      * Collects the proof that a minority needs in order to continue, which is possible only while the lease lasts. The
      * failure detector can take longer than that to suspect a member, so once a third of the lease has passed without a
-     * successful renewal, the members that have not voted are probed.
+     * successful renewal, the members that have not voted are probed. A polled lease is one interval older when it arrives.
      */
-    private void trackOutlivedMembers(long nowNanos, List<DowningOutput> outputs) {
+    private void trackOutlivedMembers(long nowNanos) {
         if (!recordedVoters.hasRecord()) {
             return;
         }
         boolean hasLease = holder.hasLease(nowNanos);
         deadMembers.updateOutlived(hasLease || faults.disables(DowningRule.LEASE_OUTLIVES_THE_DEAD));
-        if (hasLease && holder.expiryNanos() - nowNanos < settings.lease().toNanos() * 2 / 3) {
+        long usualRemainingNanos = settings.lease().toNanos() * (polls.isActive() ? 3 : 4) / 6;
+        if (hasLease && holder.expiryNanos() - nowNanos < usualRemainingNanos) {
             SortedSet<NodeId> silent =
                     holder.membersWithoutGrant(picture.census().present());
             silent.addAll(picture.census().down());
-            for (NodeId node : silent) {
-                if (!node.equals(self) && deadMembers.startProbeIfDue(nowNanos, node)) {
-                    outputs.add(new DowningOutput.ProbePort(node));
-                }
-            }
+            silent.remove(self);
+            silent.forEach(node -> deadMembers.requestProbe(nowNanos, node));
         }
     }
 
@@ -621,7 +632,11 @@ public final class DowningStateMachine {
 
     private void updateClaims(long nowNanos) {
         SortedMap<NodeId, Claim.Kind> claims = candidates.computeClaims(
-                nowNanos, picture.census(), judgement, reason -> findMembers(nowNanos, reason));
+                nowNanos,
+                picture.census(),
+                judgement,
+                reason -> findMembers(nowNanos, reason),
+                grantor::hasAcceptedClaim);
         if (claimTracker.replaceClaims(claims, renewalNumber + 1)) {
             renewals.requestImmediateRenewal();
         }
@@ -744,15 +759,26 @@ public final class DowningStateMachine {
     }
 
     /** Appends what the lease and the record need done to a list of outputs. */
-    record Sink(List<DowningOutput> outputs) implements LeaseOutputs, ClusterRecordUpdater.Requests {
+    private final class Sink implements LeasePolls.Context, ClusterRecordUpdater.Requests {
+        private final List<DowningOutput> outputs;
+
+        Sink(List<DowningOutput> outputs) {
+            this.outputs = outputs;
+        }
+
         @Override
         public void send(NodeId to, LeaseMessage message) {
             outputs.add(new DowningOutput.Send(to, message));
         }
 
         @Override
-        public void probePort(NodeId node) {
-            outputs.add(new DowningOutput.ProbePort(node));
+        public long nextRenewalNumber() {
+            return ++renewalNumber;
+        }
+
+        @Override
+        public Collection<NodeId> inheritedVictims() {
+            return decisions.inheritedVictims();
         }
 
         @Override

@@ -57,8 +57,8 @@ public enum DowningRule implements PlantedFaults.Rule {
     /** A renewal that gets no quorum from its first recipients is also sent to the remaining members. */
     ASK_THE_REST,
     /**
-     * A small cluster counts quorums after every message. Disabling this rule is safe, and lets small simulations
-     * exercise the behavior of large clusters.
+     * A small cluster renews directly, and counts quorums after every message. Disabling this rule is safe, and lets
+     * small simulations exercise the behavior of large clusters.
      */
-    SMALL_CLUSTERS_COUNT_AT_ONCE
+    SMALL_CLUSTERS_RENEW_DIRECTLY
 }

@@ -13,6 +13,7 @@ import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -116,7 +117,17 @@ class LeaseCodecTest {
                 LeaseMessages.renew(1, List.of()),
                 LeaseMessages.renew(Long.MAX_VALUE, claims),
                 new LeaseMessage.Renew(2, List.of(), 4, Standing.STARTED),
-                new LeaseMessage.Vote(2, LeaseMessage.Grant.GRANTED, List.of(), 4, List.of(), 0, Standing.STARTING),
+                new LeaseMessage.Vote(
+                        2, LeaseMessage.Grant.GRANTED, List.of(), 4, List.of(), 0, Standing.STARTING, true),
+                new LeaseMessage.Poll(7, 5, List.of(), BitSet.valueOf(new long[] {5}), 4, null),
+                new LeaseMessage.Poll(
+                        7,
+                        7,
+                        List.of(FROM, OTHER),
+                        new BitSet(),
+                        4,
+                        new LeaseMessage.Certificate(3, BitSet.valueOf(new long[] {-1, 1}), 4, 9)),
+                new LeaseMessage.Ballot(3, true, 7, 5, List.of(OTHER), 4, 9),
                 LeaseMessages.vote(1, LeaseMessage.Grant.DENIED, List.of()),
                 LeaseMessages.vote(
                         3,

@@ -34,6 +34,6 @@ public final class LeaseMessages {
             long revision,
             List<NodeId> outlived,
             long confirmed) {
-        return new LeaseMessage.Vote(number, grant, leases, revision, outlived, confirmed, Standing.VOTER);
+        return new LeaseMessage.Vote(number, grant, leases, revision, outlived, confirmed, Standing.VOTER, false);
     }
 }

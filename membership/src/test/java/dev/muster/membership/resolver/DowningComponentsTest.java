@@ -20,6 +20,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -97,11 +98,34 @@ class DowningComponentsTest {
     void a_port_is_probed_again_one_interval_after_the_last_probe_completed() {
         DeadMemberTracker deadMembers = new DeadMemberTracker(10);
 
-        assertThat(deadMembers.startProbeIfDue(0, B)).isTrue();
-        assertThat(deadMembers.startProbeIfDue(20, B)).isFalse();
+        assertThat(probe(deadMembers, 0, List.of(B))).containsExactly(B);
+        assertThat(probe(deadMembers, 20, List.of(B))).isEmpty();
         deadMembers.onProbeResult(20, B, PortStatus.INCONCLUSIVE);
-        assertThat(deadMembers.startProbeIfDue(29, B)).isFalse();
-        assertThat(deadMembers.startProbeIfDue(30, B)).isTrue();
+        assertThat(probe(deadMembers, 29, List.of(B))).isEmpty();
+        assertThat(probe(deadMembers, 30, List.of(B))).containsExactly(B);
+    }
+
+    @Test
+    void probes_take_turns_within_a_budget_that_only_proven_deaths_raise() {
+        DeadMemberTracker deadMembers = new DeadMemberTracker(10);
+        List<NodeId> silent = IntStream.range(0, 20)
+                .mapToObj(index -> new NodeId("n", 1 + index, 1))
+                .toList();
+
+        List<NodeId> first = probe(deadMembers, 0, silent);
+        first.forEach(node -> deadMembers.onProbeResult(0, node, PortStatus.OPEN));
+
+        assertThat(first).hasSize(3);
+        assertThat(probe(deadMembers, 9, silent)).isEmpty();
+        List<NodeId> second = probe(deadMembers, 10, silent);
+        assertThat(second).hasSize(3).doesNotContainAnyElementsOf(first);
+        second.forEach(node -> deadMembers.onProbeResult(11, node, PortStatus.REFUSED_DIRECTLY));
+        assertThat(probe(deadMembers, 11, silent)).hasSize(9);
+    }
+
+    private static List<NodeId> probe(DeadMemberTracker deadMembers, long nowNanos, List<NodeId> nodes) {
+        nodes.forEach(node -> deadMembers.requestProbe(nowNanos, node));
+        return deadMembers.startProbes(nowNanos, true);
     }
 
     @Test

@@ -7,12 +7,14 @@ import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.downing.KeepMajority;
 import dev.muster.membership.downing.PartitionSketch;
 import dev.muster.membership.downing.Picture;
+import dev.muster.membership.downing.Standing;
 import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.nodelease.LeaseMessages;
+import dev.muster.membership.nodelease.LeasePolls;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.rules.PlantedFaults;
@@ -121,7 +123,7 @@ public final class DowningHarness {
                 now(),
                 from,
                 LeaseMessages.vote(
-                        DowningStateMachine.renewalBase(self) + ordinal,
+                        LeasePolls.numberBase(self) + ordinal,
                         grant,
                         List.of(remainingLeases),
                         0,
@@ -183,7 +185,7 @@ public final class DowningHarness {
                         .toArray(RemainingLease[]::new);
                 all.addAll(votes(
                         send.to(),
-                        renewal.number() - DowningStateMachine.renewalBase(self),
+                        renewal.number() - LeasePolls.numberBase(self),
                         LeaseMessage.Grant.GRANTED,
                         remainingLeases));
             }
@@ -245,12 +247,13 @@ public final class DowningHarness {
     }
 
     static DowningOutput renewal(NodeId to, long ordinal, Claim... claims) {
-        return new DowningOutput.Send(
-                to, LeaseMessages.renew(DowningStateMachine.renewalBase(A) + ordinal, List.of(claims)));
+        return new DowningOutput.Send(to, LeaseMessages.renew(LeasePolls.numberBase(A) + ordinal, List.of(claims)));
     }
 
     static DowningOutput vote(NodeId to, long number, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {
-        return new DowningOutput.Send(to, LeaseMessages.vote(number, grant, List.of(remainingLeases), 0, List.of(), 0));
+        return new DowningOutput.Send(
+                to,
+                new LeaseMessage.Vote(number, grant, List.of(remainingLeases), 0, List.of(), 0, Standing.VOTER, true));
     }
 
     static Claim claim(NodeId node, Claim.Kind kind) {

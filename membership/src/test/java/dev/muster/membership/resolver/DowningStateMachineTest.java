@@ -22,10 +22,12 @@ import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.nodelease.LeasePolls;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.swim.Status;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
@@ -503,7 +505,7 @@ class DowningStateMachineTest {
 
         long last = lastNumber(node.run(500));
         node.beginAnew();
-        assertThat(node.look("{A, B, C}")).contains(renewal(C, last - DowningStateMachine.renewalBase(A) + 1));
+        assertThat(node.look("{A, B, C}")).contains(renewal(C, last - LeasePolls.numberBase(A) + 1));
         assertThat(node.downing.hasObsoleteDecision(node.now())).isFalse();
     }
 
@@ -603,7 +605,16 @@ class DowningStateMachineTest {
 
         assertThat(LeaseMessage.class.getPermittedSubclasses())
                 .containsExactlyInAnyOrder(
-                        LeaseMessage.Renew.class, LeaseMessage.Vote.class, LeaseMessage.RecordUpdate.class);
+                        LeaseMessage.Renew.class,
+                        LeaseMessage.Vote.class,
+                        LeaseMessage.Poll.class,
+                        LeaseMessage.Ballot.class,
+                        LeaseMessage.RecordUpdate.class);
+        assertThat(node.downing.receive(
+                        node.now(), B, new LeaseMessage.Poll(1, 1, List.of(A, B), new BitSet(), 0, null)))
+                .isNotEmpty();
+        assertThat(node.downing.receive(node.now(), B, new LeaseMessage.Ballot(1, true, 0, 0, List.of(), 0, 0)))
+                .isNotEmpty();
         assertThat(node.asks(B)).isNotEmpty();
         assertThat(node.votes(B, 1, GRANTED)).isNotEmpty();
         assertThat(node.told(B, new ClusterRecord(1, 7, new TreeSet<>(List.of(B, C)), List.of(A))))

@@ -35,14 +35,23 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how A responds to lease renewals from B and C. Times are in nanoseconds, and a lease has certainly expired 100
- * ns after its grant.
+ * Tests how A responds to lease renewals from B and C. Times are in nanoseconds, and a lease has certainly expired 3.5
+ * s after its grant.
  */
 class LeaseGrantorTest {
+    private static final long GRANT_NANOS = 3_500 * DowningHarness.MILLIS;
+
     private final DeadMemberTracker deadMembers = new DeadMemberTracker(10);
     private final ExitHints exitHints = new ExitHints(DowningSettings.lan());
     private final LeaseGrantor grantor = new LeaseGrantor(
-            A, deadMembers, exitHints, new RecordedVoters(A, PlantedFaults.NONE), new RecordConfirmation(0), 100, 0);
+            A,
+            deadMembers,
+            exitHints,
+            new RecordedVoters(A, PlantedFaults.NONE),
+            new RecordConfirmation(0),
+            DowningSettings.lan(),
+            PlantedFaults.NONE,
+            0);
     private final SortedMap<NodeId, Long> numbers = new TreeMap<>();
     private final SortedSet<NodeId> out = new TreeSet<>();
     private Picture picture = Picture.EMPTY;
@@ -65,7 +74,11 @@ class LeaseGrantorTest {
         List<DowningOutput> outputs = new ArrayList<>();
         long number = numbers.merge(from, 1L, Long::sum);
         grantor.onRenewal(
-                now, from, LeaseMessages.renew(number, List.of(claims)), out, new DowningStateMachine.Sink(outputs));
+                now,
+                from,
+                LeaseMessages.renew(number, List.of(claims)),
+                out,
+                (to, vote) -> outputs.add(new DowningOutput.Send(to, vote)));
         return outputs;
     }
 
@@ -74,7 +87,7 @@ class LeaseGrantorTest {
         asks(1_000, C);
 
         assertThat(asks(1_030, B, claim(C, Claim.Kind.UNREACHABLE)))
-                .containsExactly(vote(B, 1, GRANTED, new RemainingLease(C, 70)));
+                .containsExactly(vote(B, 1, GRANTED, new RemainingLease(C, GRANT_NANOS - 30)));
         assertThat(asks(1_030, C)).containsExactly(vote(C, 2, DENIED));
     }
 
@@ -97,17 +110,17 @@ class LeaseGrantorTest {
         look(1_000, "{A, B, C}");
 
         assertThat(asks(1_040, B, claim(C, Claim.Kind.UNREACHABLE)))
-                .containsExactly(vote(B, 1, GRANTED, new RemainingLease(C, 60)));
+                .containsExactly(vote(B, 1, GRANTED, new RemainingLease(C, GRANT_NANOS - 40)));
     }
 
     @Test
     void a_claim_ends_when_it_is_withdrawn() {
         asks(0, B, claim(C, Claim.Kind.UNREACHABLE));
-        assertThat(asks(1_000_000, C)).containsExactly(vote(C, 1, DENIED));
+        assertThat(asks(100 * GRANT_NANOS, C)).containsExactly(vote(C, 1, DENIED));
 
-        asks(1_000_000, B);
+        asks(100 * GRANT_NANOS, B);
 
-        assertThat(asks(1_000_000, C)).containsExactly(vote(C, 2, GRANTED));
+        assertThat(asks(100 * GRANT_NANOS, C)).containsExactly(vote(C, 2, GRANTED));
     }
 
     @Test
@@ -138,12 +151,12 @@ class LeaseGrantorTest {
     @Test
     void a_voter_probes_the_port_itself_before_it_accepts_a_claim_of_death() {
         asks(0, C);
-        assertThat(asks(0, B, claim(C, Claim.Kind.DEAD)))
-                .containsExactly(new DowningOutput.ProbePort(C), vote(B, 1, GRANTED));
+        assertThat(asks(0, B, claim(C, Claim.Kind.DEAD))).containsExactly(vote(B, 1, GRANTED));
+        assertThat(deadMembers.startProbes(0, false)).containsExactly(C);
         deadMembers.onProbeResult(0, C, PortStatus.REFUSED_DIRECTLY);
 
         List<DowningOutput> outputs = new ArrayList<>();
-        grantor.onDeathConfirmed(0, C, out, new DowningStateMachine.Sink(outputs));
+        grantor.onDeathConfirmed(0, C, out, (to, vote) -> outputs.add(new DowningOutput.Send(to, vote)));
 
         assertThat(outputs).containsExactly(vote(B, 1, GRANTED, new RemainingLease(C, 0)));
     }

@@ -12,6 +12,7 @@ import dev.muster.membership.downing.Split;
 import dev.muster.membership.downing.Strategy;
 import dev.muster.membership.downing.Voter;
 import dev.muster.membership.nodelease.LeaseMessage;
+import dev.muster.membership.nodelease.LeasePolls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which members receive a node's lease renewals. */
+/** Tests which members receive a node's direct renewals. The other members have a release without polls. */
 class RenewalSchedulerTest {
     private final SortedSet<NodeId> others = new TreeSet<>();
 
@@ -51,8 +52,8 @@ class RenewalSchedulerTest {
 
     @ParameterizedTest
     @Tag("slow")
-    @CsvSource({"3, 1", "4, 2", "32, 16", "33, 18", "100, 56", "1000, 551"})
-    void a_renewal_goes_to_an_alternating_quorum_plus_a_margin_above_32_members(int members, int some) {
+    @CsvSource({"3, 1", "4, 2", "8, 4", "9, 5", "33, 18", "100, 56", "1000, 551"})
+    void a_renewal_goes_to_an_alternating_quorum_plus_a_margin_above_eight_members(int members, int some) {
         DowningHarness node = among(members);
 
         List<NodeId> first = asked(node.run(500));
@@ -67,8 +68,14 @@ class RenewalSchedulerTest {
     void a_renewal_without_a_quorum_goes_to_the_rest_once_and_keeps_its_send_time() {
         DowningHarness node = among(40);
         node.voting.clear();
-        SortedSet<NodeId> first = new TreeSet<>(asked(node.run(500)));
-        first.stream().limit(10).forEach(voter -> node.votes(voter, 2, LeaseMessage.Grant.GRANTED));
+        List<DowningOutput> renewals = node.run(500);
+        SortedSet<NodeId> first = new TreeSet<>(asked(renewals));
+        long ordinal = DowningHarness.only(DowningOutput.Send.class, renewals)
+                        .get(0)
+                        .message()
+                        .number()
+                - LeasePolls.numberBase(A);
+        first.stream().limit(10).forEach(voter -> node.votes(voter, ordinal, LeaseMessage.Grant.GRANTED));
         node.voting.addAll(others);
 
         assertThat(asked(node.run(100))).isEmpty();
@@ -92,12 +99,12 @@ class RenewalSchedulerTest {
 
     @Test
     void a_small_cluster_counts_each_grant_immediately() {
-        assertThat(among(32).isEntitled()).isTrue();
+        assertThat(among(8).isEntitled()).isTrue();
     }
 
     @Test
     void a_large_cluster_counts_grants_at_the_next_tick_and_dates_the_lease_from_the_renewal() {
-        DowningHarness node = among(33);
+        DowningHarness node = among(9);
         assertThat(node.isEntitled()).isFalse();
 
         assertThat(node.run(100)).contains(new DowningOutput.LeaseExpiryChanged(DowningHarness.at(3_000)));
@@ -105,7 +112,7 @@ class RenewalSchedulerTest {
 
     @Test
     void a_suspension_discards_the_grants_that_were_not_counted_yet() {
-        DowningHarness node = among(33);
+        DowningHarness node = among(9);
         node.voting.clear();
 
         node.suspended();
@@ -116,7 +123,7 @@ class RenewalSchedulerTest {
 
     @Test
     void a_large_cluster_denies_a_claimed_member_without_waiting_for_a_tick() {
-        DowningHarness node = among(33);
+        DowningHarness node = among(9);
 
         node.asks(others.first(), DowningHarness.claim(others.last(), LeaseMessage.Claim.Kind.UNREACHABLE));
 

@@ -59,6 +59,9 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
      */
     long slowStarters;
 
+    /** The nodes whose release neither answers polls nor uses them. */
+    long nodesWithoutPolls;
+
     /** The upper bound on the time from when one of the {@link #slowStarters} is up until its start has finished. */
     long maxStartNanos = 1;
 

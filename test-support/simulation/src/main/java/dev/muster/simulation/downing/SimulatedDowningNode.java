@@ -4,6 +4,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseCodec;
+import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.resolver.DowningOutput;
 import dev.muster.membership.resolver.DowningStateMachine;
@@ -303,7 +304,9 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         if (frame instanceof SimulatedFrame.DowningPacket downingPacket) {
             LeaseCodec.Packet packet = CODEC.decode(downingPacket.bytes().array());
             detector.recordSenderIfTracked(world.nodeTable.indexOf(packet.from()), 0);
-            execute(downing.receive(localClockNanos(), packet.from(), packet.message()));
+            if (!isUnknownInOwnRelease(packet.message())) {
+                execute(downing.receive(localClockNanos(), packet.from(), inOwnRelease(packet.message())));
+            }
         } else if (frame instanceof SimulatedFrame.PekkoEnvelope envelope) {
             if (envelope.to() == nodeIndex && envelope.sequence() > lastReceivedSequences[envelope.from()]) {
                 lastReceivedSequences[envelope.from()] = envelope.sequence();
@@ -318,6 +321,27 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         if (!isTerminated) {
             world.checker.check(this);
         }
+    }
+
+    /** A release without polls neither writes nor reads their flag in a vote, and cannot decode their messages. */
+    private LeaseMessage inOwnRelease(LeaseMessage message) {
+        if (!BitMasks.contains(world.nodesWithoutPolls, nodeIndex) || !(message instanceof LeaseMessage.Vote vote)) {
+            return message;
+        }
+        return new LeaseMessage.Vote(
+                vote.number(),
+                vote.grant(),
+                vote.remainingLeases(),
+                vote.recordRevision(),
+                vote.outlived(),
+                vote.confirmedNanos(),
+                vote.standing(),
+                false);
+    }
+
+    private boolean isUnknownInOwnRelease(LeaseMessage message) {
+        return BitMasks.contains(world.nodesWithoutPolls, nodeIndex)
+                && (message instanceof LeaseMessage.Poll || message instanceof LeaseMessage.Ballot);
     }
 
     private void receive(int from, PekkoMessage message) {
@@ -439,7 +463,11 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     @Override
     public void onSend(DowningOutput.Send output) {
-        byte[] bytes = CODEC.encode(new LeaseCodec.Packet(world.nodeTable.nodeId(nodeIndex), output.message()));
+        if (isUnknownInOwnRelease(output.message())) {
+            return;
+        }
+        byte[] bytes =
+                CODEC.encode(new LeaseCodec.Packet(world.nodeTable.nodeId(nodeIndex), inOwnRelease(output.message())));
         world.network.send(
                 name,
                 NodeTable.hostName(world.nodeTable.addressOf(world.nodeTable.indexOf(output.to()))),

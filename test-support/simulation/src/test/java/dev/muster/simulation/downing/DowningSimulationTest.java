@@ -154,7 +154,7 @@ class DowningSimulationTest {
                 "LATE_NODES_WAIT",
                 "LEASELESS_MEMBERS_GO",
                 "ASK_THE_REST",
-                "SMALL_CLUSTERS_COUNT_AT_ONCE"
+                "SMALL_CLUSTERS_RENEW_DIRECTLY"
             })
     void the_simulation_detects_each_disabled_rule(DowningRule rule) {
         Set<DowningRule> off = EnumSet.of(rule);

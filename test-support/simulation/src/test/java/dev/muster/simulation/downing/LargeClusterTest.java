@@ -7,39 +7,22 @@ import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.rules.DowningRule;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates clusters of more than 32 members, where a routine lease renewal goes to only a subset. The nodes use the
- * production failure detector.
- */
+/** Simulates clusters that renew their leases through polls. The larger ones use the production failure detector. */
 @Tag("extended")
 class LargeClusterTest {
     private static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
     private static final int NODES = 34;
     private static final Set<DowningRule> NONE = EnumSet.noneOf(DowningRule.class);
-    private static final Set<DowningRule> AS_IF_LARGE = EnumSet.of(DowningRule.SMALL_CLUSTERS_COUNT_AT_ONCE);
 
     @Test
     @Tag("slow")
-    void an_idle_cluster_sends_fewer_messages_in_total_than_renewing_with_all_members_would() {
-        DowningWorld world = world(NONE);
-        long before = world.network.deliveredCount();
-
-        assertThat(lapses(world, world.runningNodes(), 3)).isZero();
-
-        long allAskAll = 6L * NODES * 2 * (NODES - 1); // Six rounds, each with a renewal and a vote per pair.
-        assertThat(world.network.deliveredCount() - before).as("all messages").isLessThan(allAskAll);
-    }
-
-    @Test
-    @Tag("slow")
-    void an_idle_node_among_fifty_sends_fewer_than_130_messages_per_second() {
-        DowningWorld world = world(50, NONE);
+    void an_idle_node_among_fifty_sends_fewer_than_30_messages_per_second() {
+        DowningWorld world = world(50, NONE, 0);
         world.network.runFor(15 * SECOND);
         long before = world.network.deliveredCount();
 
@@ -47,19 +30,20 @@ class LargeClusterTest {
 
         double perNodeAndSecond = (world.network.deliveredCount() - before) / 50.0 / 10;
         System.out.println("Messages per idle node and second: " + perNodeAndSecond);
-        assertThat(perNodeAndSecond).isLessThan(130);
+        assertThat(perNodeAndSecond).isLessThan(30);
     }
 
     @Test
     @Tag("slow")
     void no_node_loses_its_lease_when_a_fifth_of_all_messages_is_lost() {
-        assertThat(lapsesUnderLoss(NONE)).isZero();
+        assertThat(lapsesUnderLoss(NONE, 0)).isZero();
     }
 
     @Test
     @Tag("slow")
-    void leases_lapse_under_loss_if_renewals_never_go_to_the_remaining_members() {
-        assertThat(lapsesUnderLoss(EnumSet.of(DowningRule.ASK_THE_REST))).isPositive();
+    void leases_lapse_under_loss_if_direct_renewals_never_go_to_the_remaining_members() {
+        assertThat(lapsesUnderLoss(NONE, -1)).isZero();
+        assertThat(lapsesUnderLoss(EnumSet.of(DowningRule.ASK_THE_REST), -1)).isPositive();
     }
 
     @Test
@@ -82,23 +66,12 @@ class LargeClusterTest {
         assertThat(few).noneMatch(SimulatedDowningNode::hasLease);
     }
 
-    @Test
-    @Tag("slow")
-    void random_faults_violate_nothing_when_small_clusters_renew_like_large_ones() {
-        for (long seed = 1; seed <= 20; seed++) {
-            assertThat(RandomDowningRun.run(seed, 7, 20, Optional.empty(), AS_IF_LARGE)
-                            .violation())
-                    .as("seed %d", seed)
-                    .isEmpty();
-        }
-    }
-
     private static boolean isAlone(List<SimulatedDowningNode> side) {
         return side.stream().allMatch(node -> Long.bitCount(node.daemon.gossip().members()) == side.size());
     }
 
-    private static long lapsesUnderLoss(Set<DowningRule> off) {
-        DowningWorld world = world(off);
+    private static long lapsesUnderLoss(Set<DowningRule> off, long nodesWithoutPolls) {
+        DowningWorld world = world(NODES, off, nodesWithoutPolls);
         world.network.setFaults(world.network.defaultLinkFaults().withLoss(0.2));
         return lapses(world, world.runningNodes(), 5);
     }
@@ -119,10 +92,10 @@ class LargeClusterTest {
 
     /** Returns a simulated cluster in which all nodes are up and hold leases. */
     private static DowningWorld world(Set<DowningRule> off) {
-        return world(NODES, off);
+        return world(NODES, off, 0);
     }
 
-    private static DowningWorld world(int nodes, Set<DowningRule> off) {
+    private static DowningWorld world(int nodes, Set<DowningRule> off, long nodesWithoutPolls) {
         DowningRunPlan plan = new DowningRunPlan(
                 nodes,
                 0,
@@ -136,6 +109,7 @@ class LargeClusterTest {
                 new FaultPlan(List.of()),
                 SECOND);
         DowningWorld world = new DowningWorld(1, plan, off, SwimDetector::new);
+        world.nodesWithoutPolls = nodesWithoutPolls;
         world.network.runUntil(2 * SECOND);
         return world;
     }

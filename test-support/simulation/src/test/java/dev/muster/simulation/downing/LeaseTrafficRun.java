@@ -1,0 +1,265 @@
+package dev.muster.simulation.downing;
+
+import dev.muster.membership.NodeId;
+import dev.muster.membership.downing.Accusation;
+import dev.muster.membership.downing.Census;
+import dev.muster.membership.downing.DowningSettings;
+import dev.muster.membership.downing.Phase;
+import dev.muster.membership.downing.Picture;
+import dev.muster.membership.downing.Standing;
+import dev.muster.membership.downing.Voter;
+import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
+import dev.muster.membership.nodelease.LeaseCodec;
+import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.resolver.DowningOutput;
+import dev.muster.membership.resolver.DowningStateMachine;
+import dev.muster.membership.rules.PlantedFaults;
+import dev.muster.membership.swim.Isolation;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/**
+ * Runs the production lease protocol on any number of nodes with drifting clocks, and counts what each one sends. Unlike
+ * {@link DowningWorld}, it does not model gossip: a change of membership reaches every node within a second.
+ */
+final class LeaseTrafficRun {
+    static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
+    private static final LeaseCodec CODEC = new LeaseCodec("simulation");
+
+    final SortedMap<NodeId, Node> running = new TreeMap<>();
+    long latencyNanos = DowningWorld.MILLISECOND;
+    BiPredicate<NodeId, NodeId> isCut = (from, to) -> false;
+
+    private final SplittableRandom random;
+    private final PriorityQueue<Event> events =
+            new PriorityQueue<>(Comparator.comparingLong(Event::dueNanos).thenComparingLong(Event::sequence));
+    private final SortedMap<NodeId, Voter> members = new TreeMap<>();
+    private final SortedSet<Accusation> accusations = new TreeSet<>();
+    private ClusterRecord record;
+    private Picture picture = Picture.EMPTY;
+    private long nowNanos;
+    private long sequence;
+    private int nodeCount;
+
+    private record Event(long dueNanos, long sequence, Runnable action) {}
+
+    final class Node {
+        final NodeId id = new NodeId("10.0." + nodeCount / 250 + "." + nodeCount % 250, 7355, random.nextLong());
+        private final double clockRate = 1 + random.nextDouble(-0.05, 0.05);
+        private final DowningStateMachine downing =
+                new DowningStateMachine(id, DowningSettings.lan(), clockNanos(), PlantedFaults.NONE);
+        long messages;
+        long probes;
+        boolean hasLostLease;
+        private Picture seen = Picture.EMPTY;
+
+        private long clockNanos() {
+            return (long) (nowNanos * clockRate);
+        }
+
+        boolean hasLease() {
+            return downing.hasLease(clockNanos());
+        }
+
+        private void after(long delayNanos, Function<Long, List<DowningOutput>> input) {
+            schedule(delayNanos, () -> {
+                if (running.containsKey(id)) {
+                    input.apply(clockNanos()).forEach(this::perform);
+                }
+            });
+        }
+
+        private void tickAfter(long delayNanos) {
+            after(delayNanos, now -> {
+                tickAfter(SECOND / 10);
+                return downing.tick(now);
+            });
+        }
+
+        private List<DowningOutput> seeLatestView(long now) {
+            boolean isChanged = !picture.equals(seen);
+            seen = picture;
+            return isChanged ? downing.onViewChanged(now, picture) : List.of();
+        }
+
+        private void perform(DowningOutput output) {
+            if (output instanceof DowningOutput.Send send) {
+                messages++;
+                byte[] frame = CODEC.encode(new LeaseCodec.Packet(id, send.message()));
+                Node receiver = running.get(send.to());
+                if (receiver != null && !isCut.test(id, receiver.id)) {
+                    receiver.after(
+                            latencyNanos + random.nextLong(latencyNanos),
+                            now -> receiver.downing.receive(
+                                    now, id, CODEC.decode(frame).message()));
+                }
+            } else if (output instanceof DowningOutput.ProbePort probe) {
+                probes++;
+                PortStatus status = running.containsKey(probe.node()) ? PortStatus.OPEN : PortStatus.REFUSED;
+                after(latencyNanos, now -> downing.onPortProbed(now, probe.node(), status));
+            } else if (output instanceof DowningOutput.WriteRecord write) {
+                record = write.next().revision() == record.revision() + 1 ? write.next() : record;
+                readRecord();
+            } else if (output instanceof DowningOutput.ReadRecord) {
+                readRecord();
+            } else if (output instanceof DowningOutput.LeaseLost) {
+                hasLostLease = true;
+            } else if (output instanceof DowningOutput.Down down) {
+                down.decision().victims().forEach(LeaseTrafficRun.this::down);
+            }
+        }
+
+        private void readRecord() {
+            after(DowningWorld.MILLISECOND, now -> downing.onStoreReply(now, record));
+        }
+    }
+
+    /** Starts a cluster of voters, and runs it until its traffic has settled. */
+    LeaseTrafficRun(long seed, int size) {
+        random = new SplittableRandom(seed);
+        for (int index = 0; index < size; index++) {
+            Node node = addNode();
+            members.put(node.id, Voter.of(node.id, Phase.UP, nodeCount));
+        }
+        record = new ClusterRecord(1, 1, new TreeSet<>(members.keySet()), List.of());
+        publishView();
+        running.values().forEach(node -> node.after(SECOND, now -> node.downing.onStoreReply(now, record)));
+        runFor(6 * SECOND);
+        resetCounts();
+    }
+
+    private Node addNode() {
+        Node node = new Node();
+        nodeCount++;
+        running.put(node.id, node);
+        node.tickAfter(random.nextLong(SECOND / 10));
+        return node;
+    }
+
+    /** Lets a node join, become up after two seconds, and finish its start after another two. */
+    Node join() {
+        Node node = addNode();
+        update(Standing.STARTING.applyTo(Voter.of(node.id, Phase.JOINING, Voter.NOT_YET)));
+        Voter up = Standing.STARTING.applyTo(Voter.of(node.id, Phase.UP, nodeCount));
+        schedule(2 * SECOND, () -> update(up));
+        node.after(SECOND, now -> node.downing.onStoreReply(now, record));
+        node.after(4 * SECOND, node.downing::onStartFinished);
+        return node;
+    }
+
+    /** Ends processes, which closes the liveness connections to them. */
+    void kill(Collection<NodeId> victims) {
+        victims.forEach(running::remove);
+        for (Node node : running.values()) {
+            SortedSet<NodeId> watched = new TreeSet<>(node.downing.livenessConnectionTargets());
+            watched.retainAll(victims);
+            watched.forEach(victim -> node.after(latencyNanos, now -> node.downing.onConnectionClosed(now, victim)));
+        }
+    }
+
+    /** Reports members as unreachable, as the failure detector of {@code observer} would. */
+    void accuse(NodeId observer, Collection<NodeId> unreachable) {
+        unreachable.forEach(node -> accusations.add(new Accusation(observer, node)));
+        publishView();
+    }
+
+    private void down(NodeId victim) {
+        Node node = running.remove(victim);
+        if (node != null && node.hasLease()) {
+            throw new AssertionError(victim + " was downed while it held a lease");
+        }
+        Voter member = members.get(victim);
+        if (member != null && member.phase() != Phase.DOWN) {
+            update(member.in(Phase.DOWN));
+            schedule(2 * SECOND, () -> {
+                members.remove(victim);
+                accusations.removeIf(accusation -> accusation.accused().equals(victim));
+                publishView();
+            });
+        }
+    }
+
+    private void update(Voter member) {
+        members.put(member.node(), member);
+        publishView();
+    }
+
+    /** The changes of one moment arrive together, as they do in one gossip message. */
+    private void publishView() {
+        schedule(0, () -> {
+            Picture next = new Picture(
+                    Census.of(members.values()), accusations, new TreeSet<>(), new TreeMap<>(), Isolation.CONNECTED);
+            if (!next.equals(picture)) {
+                picture = next;
+                running.values().forEach(node -> node.after(random.nextLong(SECOND), node::seeLatestView));
+            }
+        });
+    }
+
+    boolean hasOnlyRunningMembers() {
+        return members.keySet().equals(running.keySet());
+    }
+
+    void resetCounts() {
+        for (Node node : running.values()) {
+            node.messages = 0;
+            node.probes = 0;
+            node.hasLostLease = false;
+        }
+    }
+
+    /** Returns the running nodes, beginning with the one that has sent the most messages. */
+    List<Node> busiestFirst() {
+        List<Node> nodes = new ArrayList<>(running.values());
+        nodes.sort(Comparator.comparingLong(node -> -node.messages));
+        return nodes;
+    }
+
+    double meanMessages() {
+        return running.values().stream()
+                .mapToLong(node -> node.messages)
+                .average()
+                .orElseThrow();
+    }
+
+    double meanProbes() {
+        return running.values().stream()
+                .mapToLong(node -> node.probes)
+                .average()
+                .orElseThrow();
+    }
+
+    private void schedule(long delayNanos, Runnable action) {
+        events.add(new Event(nowNanos + delayNanos, sequence++, action));
+    }
+
+    void runFor(long durationNanos) {
+        long endNanos = nowNanos + durationNanos;
+        while (events.element().dueNanos() <= endNanos) {
+            Event event = events.remove();
+            nowNanos = event.dueNanos();
+            event.action().run();
+        }
+        nowNanos = endNanos;
+    }
+
+    /** Returns the seconds until the condition holds, and gives up after a minute. */
+    double secondsUntil(BooleanSupplier condition) {
+        int steps = 0;
+        for (; steps < 600 && !condition.getAsBoolean(); steps++) {
+            runFor(SECOND / 10);
+        }
+        return steps / 10.0;
+    }
+}
