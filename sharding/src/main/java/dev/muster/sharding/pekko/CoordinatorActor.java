@@ -38,6 +38,7 @@ import org.apache.pekko.cluster.sharding.internal.RememberEntitiesCoordinatorSto
 import org.apache.pekko.cluster.sharding.internal.RememberEntitiesProvider;
 import org.apache.pekko.event.MarkerLoggingAdapter;
 import org.apache.pekko.japi.pf.ReceiveBuilder;
+import org.jspecify.annotations.Nullable;
 import scala.Function1;
 import scala.Option;
 import scala.PartialFunction;
@@ -60,6 +61,7 @@ import scala.runtime.BoxedUnit;
  *       are reallocated without waiting for requests.
  *   <li>It looks up the regions of new members instead of waiting for their next registration attempt.
  *   <li>Its {@link HandOffWorker}s repeat their messages.
+ *   <li>A read or write of its state that is repeated gets more time; see {@link StateRetries}.
  * </ul>
  *
  * <p>As in Pekko, a shard's home is published only after its write has succeeded. Queries are answered from
@@ -73,6 +75,11 @@ final class CoordinatorActor extends DDataShardCoordinator {
     private final BatchAllocationStrategy allocation;
 
     private final FiniteDuration handOffTimeout;
+
+    /** Null while Pekko's constructor sends the first read. */
+    private final @Nullable StateRetries retries;
+
+    private int writeAttempts;
     private final ActorRef ignoreRef =
             ((ExtendedActorSystem) context().system()).provider().ignoreRef();
     /** Unallocated shards that need a home. */
@@ -98,6 +105,12 @@ final class CoordinatorActor extends DDataShardCoordinator {
             Option<RememberEntitiesProvider> rememberedShards) {
         super(typeName, settings, allocation, replicator, majorityMinCap, rememberedShards);
         this.allocation = allocation;
+        this.retries = new StateRetries(
+                cluster(),
+                typeName,
+                settings.tuningParameters(),
+                majorityMinCap,
+                request -> replicator.tell(request, self()));
 
         this.handOffTimeout = settings.tuningParameters().handOffTimeout();
     }
@@ -221,6 +234,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
 
     @Override
     public <E extends ShardCoordinator$Internal$DomainEvent> void update(E event, Function1<E, BoxedUnit> apply) {
+        writeAttempts = 0;
         if (event instanceof ShardCoordinator$Internal$ShardHomeDeallocated stopped) {
             pendingShards.add(stopped.shard());
             apply.apply(event);
@@ -278,8 +292,22 @@ final class CoordinatorActor extends DDataShardCoordinator {
     public void sendCoordinatorStateUpdate(ShardCoordinator$Internal$DomainEvent event) {
         ShardCoordinator$Internal$State written = state();
         applyBatch();
-        super.sendCoordinatorStateUpdate(event);
+        if (writeAttempts > 0 && retries != null) {
+            retries.repeatWrite(state().updated(event), event, writeAttempts);
+        } else {
+            super.sendCoordinatorStateUpdate(event);
+        }
+        writeAttempts++;
         state_$eq(written);
+    }
+
+    @Override
+    public void getCoordinatorState() {
+        if (retries == null) {
+            super.getCoordinatorState();
+        } else {
+            retries.repeatRead();
+        }
     }
 
     private void applyBatch() {

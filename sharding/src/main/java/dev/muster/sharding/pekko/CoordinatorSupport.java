@@ -74,7 +74,8 @@ public final class CoordinatorSupport implements Extension {
             check.requireReferencesOf(OWN + subclass);
             check.requireOverridesOf(OWN + subclass);
         }
-        for (String user : List.of("CoordinatorSingleton", "AllShardsRemembered", "RememberedShardsActor")) {
+        for (String user :
+                List.of("CoordinatorSingleton", "AllShardsRemembered", "RememberedShardsActor", "StateRetries")) {
             check.requireReferencesOf(OWN + user);
         }
         check.requireDeclaredMethod(SHARDING + "ClusterSharding", "guardian");

@@ -2,6 +2,7 @@ package dev.muster.sharding.pekko;
 
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 
+import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
@@ -21,10 +22,12 @@ import scala.runtime.BoxedUnit;
  * messages any number of times.
  */
 final class HandOffWorker extends ShardCoordinator.RebalanceWorker {
-    private static final FiniteDuration REPEAT_INTERVAL = DurationConverters.toScala(Duration.ofMillis(500));
+    /** Each repetition can go to every region, for each moving shard, so it must not keep pace with slow regions. */
+    private static final Backoff REPEAT_BACKOFF = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(4));
 
     private final String shard;
     private final ActorRef owner;
+    private int repetitions;
 
     private enum Repeat implements NoSerializationVerificationNeeded {
         INSTANCE
@@ -40,7 +43,14 @@ final class HandOffWorker extends ShardCoordinator.RebalanceWorker {
         super(typeName, shard, owner, timeout, regions, isRebalance);
         this.shard = shard;
         this.owner = owner;
-        timers().startTimerWithFixedDelay(Repeat.INSTANCE, Repeat.INSTANCE, REPEAT_INTERVAL);
+        scheduleRepeat();
+    }
+
+    private void scheduleRepeat() {
+        timers().startSingleTimer(
+                        Repeat.INSTANCE,
+                        Repeat.INSTANCE,
+                        DurationConverters.toScala(REPEAT_BACKOFF.delay(repetitions)));
     }
 
     /** Waits until every region has forgotten the shard's home. */
@@ -54,13 +64,19 @@ final class HandOffWorker extends ShardCoordinator.RebalanceWorker {
     /** Waits until the shard has stopped. Its region would start it again if it still had the home. */
     @Override
     public PartialFunction<Object, BoxedUnit> stoppingShard() {
+        repetitions = 0;
+        scheduleRepeat();
         return repeating(() -> owner.tell(new ShardCoordinator$Internal$HandOff(shard), self()))
                 .orElse(super.stoppingShard());
     }
 
-    private static PartialFunction<Object, BoxedUnit> repeating(Runnable send) {
+    private PartialFunction<Object, BoxedUnit> repeating(Runnable send) {
         return ReceiveBuilder.create()
-                .matchEquals(Repeat.INSTANCE, due -> send.run())
+                .matchEquals(Repeat.INSTANCE, due -> {
+                    send.run();
+                    repetitions++;
+                    scheduleRepeat();
+                })
                 .build()
                 .onMessage();
     }

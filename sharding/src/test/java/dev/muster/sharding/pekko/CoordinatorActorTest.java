@@ -84,6 +84,26 @@ class CoordinatorActorTest {
     }
 
     @Test
+    void a_repeated_write_has_the_key_and_quorum_of_the_first() {
+        coordinator.tell(new Replicator.UpdateTimeout<>(batch.key(), batch.request()), store.getRef());
+
+        Replicator.Update<?> repeated = nextWrite();
+
+        assertThat(List.of(repeated.key(), repeated.writeConsistency(), repeated.request()))
+                .containsExactly(batch.key(), batch.writeConsistency(), batch.request());
+    }
+
+    @Test
+    void a_repeated_read_equals_the_first() {
+        system.stop(coordinator);
+        Replicator.Get<?> first = start();
+
+        store.reply(new Replicator.GetFailure<>(first.key(), Option.empty()));
+
+        store.expectMsgEquals(first);
+    }
+
+    @Test
     void one_write_allocates_all_pending_shards() {
         assertThat(shardsIn(batch)).containsExactlyInAnyOrder("0", "1", "2", "3");
 

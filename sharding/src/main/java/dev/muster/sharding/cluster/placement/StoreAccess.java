@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.placement;
 
+import dev.muster.membership.NodeId;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import java.util.Collection;
 import java.util.List;
@@ -57,6 +58,11 @@ public final class StoreAccess implements Extension {
         return hosts.stream()
                 .filter(host -> !blocked.contains(ConsistentHashAllocation.hostAndPort(host)))
                 .toList();
+    }
+
+    /** Returns whether a host has reported that it cannot serve an entity type. */
+    public boolean hasLostStore(String typeName, NodeId host) {
+        return table.blockedHosts(typeName, System.nanoTime()).contains(host.address());
     }
 
     StoreAccessTable table() {

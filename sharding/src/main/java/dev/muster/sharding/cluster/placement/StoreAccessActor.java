@@ -3,12 +3,13 @@ package dev.muster.sharding.cluster.placement;
 import static dev.muster.sharding.cluster.placement.ConsistentHashAllocation.hostAndPort;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.AbstractActorWithTimers;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.Address;
@@ -18,6 +19,8 @@ import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.sharding.ClusterSharding;
+import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
+import scala.Option;
 
 /**
  * Fills the {@link StoreAccessTable} of every member. A host that has lost the store reports that every second. While
@@ -25,6 +28,9 @@ import org.apache.pekko.cluster.sharding.ClusterSharding;
  *
  * <p>A node whose {@link HostingGate} is closed reports all its types in the same way, so that it gets no shards yet. It then
  * reports that it is unready, for as long as it is.
+ *
+ * <p>All members need to know which hosts are blocked. The other reports matter only to the coordinators, so they go to
+ * the oldest members, and to everyone only when they end a block.
  */
 final class StoreAccessActor extends AbstractActorWithTimers {
     static final String NAME = "muster-store-access";
@@ -32,12 +38,21 @@ final class StoreAccessActor extends AbstractActorWithTimers {
 
     private static final Duration GATE_REPORT_INTERVAL = Duration.ofMillis(250);
 
+    private static final int GATE_REPORTS_PER_BROADCAST = 8;
+
+    /** The member that runs the coordinators, and its next successors. */
+    private static final int COORDINATOR_CANDIDATES = 3;
+
     private final Cluster cluster = Cluster.get(getContext().getSystem());
+    private final ClusterShardingSettings settings =
+            ClusterShardingSettings.create(getContext().getSystem());
     private final StoreAccessTable table;
     private final List<String> storedTypes;
     private final BooleanSupplier isStoreLost;
     private final Supplier<CompletionStage<?>> probe;
     private boolean isProbing;
+    private boolean hasReportedBlock;
+    private long gateTickCount;
     private long gateReportCount;
     private int unmetConditionCount;
 
@@ -96,8 +111,7 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     public Receive createReceive() {
         return receiveBuilder()
                 .matchEquals(Tick.INSTANCE, tick -> reportOrProbe())
-                .matchEquals(
-                        Gate.CLOSED, closed -> reportClosedGate(cluster.state().getMembers()))
+                .matchEquals(Gate.CLOSED, closed -> repeatClosedGate())
                 .matchEquals(Gate.OPENED, opened -> onGateOpened())
                 .match(Condition.class, this::onCondition)
                 .match(ProbeEnded.class, this::onProbeEnded)
@@ -117,13 +131,16 @@ final class StoreAccessActor extends AbstractActorWithTimers {
         }
     }
 
-    /** Each report has another extra name, because equal reports would add up to an evacuation. */
+    private void repeatClosedGate() {
+        boolean isBroadcast = ++gateTickCount % GATE_REPORTS_PER_BROADCAST == 0;
+        reportClosedGate(isBroadcast ? cluster.state().getMembers() : findCoordinatorCandidates());
+    }
+
     private void reportClosedGate(Iterable<Member> recipients) {
-        List<String> types =
-                new ArrayList<>(ClusterSharding.get(getContext().getSystem()).getShardTypeNames());
+        Set<String> types = ClusterSharding.get(getContext().getSystem()).getShardTypeNames();
         if (!types.isEmpty()) {
-            types.add("joining " + ++gateReportCount);
-            send(new StoreAccessReport(types), recipients);
+            hasReportedBlock = true;
+            send(StoreAccessReport.joining(types, ++gateReportCount), recipients);
         }
     }
 
@@ -147,10 +164,10 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     private void reportReadiness() {
         if (unmetConditionCount > 0) {
             gateReportCount++;
-            broadcast(StoreAccessReport.unready(
+            publish(StoreAccessReport.unready(
                     ClusterSharding.get(getContext().getSystem()).getShardTypeNames()));
         } else if (gateReportCount > 0) {
-            broadcast(StoreAccessReport.REACHED);
+            publish(StoreAccessReport.REACHED);
         }
     }
 
@@ -159,7 +176,7 @@ final class StoreAccessActor extends AbstractActorWithTimers {
             return;
         }
         if (!storedTypes.isEmpty() && isStoreLost.getAsBoolean()) {
-            broadcast(new StoreAccessReport(storedTypes));
+            publish(new StoreAccessReport(storedTypes));
         } else if (unmetConditionCount > 0) {
             reportReadiness();
         } else if (!isProbing && table.hasBlockedHost(System.nanoTime())) {
@@ -173,7 +190,7 @@ final class StoreAccessActor extends AbstractActorWithTimers {
     private void onProbeEnded(ProbeEnded ended) {
         isProbing = false;
         if (ended.hasSucceeded() && unmetConditionCount == 0 && !isStoreLost.getAsBoolean()) {
-            broadcast(StoreAccessReport.REACHED);
+            publish(StoreAccessReport.REACHED);
         }
     }
 
@@ -187,8 +204,22 @@ final class StoreAccessActor extends AbstractActorWithTimers {
         }
     }
 
-    private void broadcast(StoreAccessReport report) {
-        send(report, cluster.state().getMembers());
+    private void publish(StoreAccessReport report) {
+        boolean isBlock = !report.isUnready() && !report.blockedTypes().isEmpty();
+        send(report, isBlock || hasReportedBlock ? cluster.state().getMembers() : findCoordinatorCandidates());
+        hasReportedBlock = isBlock;
+    }
+
+    private List<Member> findCoordinatorCandidates() {
+        Option<String> role = settings.coordinatorSingletonOverrideRole()
+                ? settings.role()
+                : settings.coordinatorSingletonSettings().role();
+        return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                .filter(member -> member.dataCenter().equals(cluster.selfDataCenter()))
+                .filter(member -> role.isEmpty() || member.hasRole(role.get()))
+                .sorted(Member.ageOrdering())
+                .limit(COORDINATOR_CANDIDATES)
+                .toList();
     }
 
     private void send(StoreAccessReport report, Iterable<Member> recipients) {

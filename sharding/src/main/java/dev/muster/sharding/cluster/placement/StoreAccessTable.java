@@ -73,9 +73,10 @@ final class StoreAccessTable {
         evacuations.remove(host);
     }
 
+    /** Returns whether a host has lost the store. One that is only joining does not count. */
     synchronized boolean hasBlockedHost(long nowNanos) {
         expire(nowNanos);
-        return streaks.values().stream().anyMatch(streak -> !streak.blockedTypes.isEmpty());
+        return streaks.values().stream().anyMatch(streak -> StoreAccessReport.showsLostStore(streak.blockedTypes));
     }
 
     /** Returns the hosts that have lost the store, if the type needs it. */

@@ -1,11 +1,13 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.membership.NodeId;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.Address;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class DormantShardScan {
     private static final long ROUND_INTERVAL_NANOS = Duration.ofSeconds(20).toNanos();
 
+    /** A region can stop while its node stays, which only the coordinator notices. */
+    private static final int MAX_TICKS_WITHOUT_QUERY = 30;
+
     /** The shards to read, in order, with their locations. */
     private final Map<Integer, Optional<Address>> unread = new LinkedHashMap<>();
 
@@ -37,6 +42,8 @@ final class DormantShardScan {
     private final Map<Integer, Optional<Address>> presumedEmpty = new LinkedHashMap<>();
 
     private @Nullable Object lastTopology;
+    private @Nullable NodeId otherScanner;
+    private int ticksSinceQuery;
     private long lastRoundNanos;
     private boolean needsSecondScan;
     private boolean hasRoundFailed;
@@ -47,6 +54,7 @@ final class DormantShardScan {
      * @param topology a value that changes whenever a member or a host of the type comes or goes
      */
     boolean tryStartRound(Object topology, long nowNanos) {
+        otherScanner = null;
         boolean hasChanged = !topology.equals(lastTopology);
         boolean isRetry = hasRoundFailed;
         hasRoundFailed = false;
@@ -62,8 +70,15 @@ final class DormantShardScan {
         return true;
     }
 
-    /** Records that this host is not the one that scans, so it may miss changes. */
-    void suspend() {
+    /** Returns whether this tick asks the coordinator for the hosts. Few do while another host is able to scan. */
+    boolean needsRegions(Predicate<NodeId> canScan) {
+        return otherScanner == null || ++ticksSinceQuery >= MAX_TICKS_WITHOUT_QUERY || !canScan.test(otherScanner);
+    }
+
+    /** Records that this host is not the one that scans, so it may miss changes, and which one is, if any. */
+    void suspend(@Nullable NodeId scanner) {
+        otherScanner = scanner;
+        ticksSinceQuery = 0;
         lastTopology = null;
     }
 

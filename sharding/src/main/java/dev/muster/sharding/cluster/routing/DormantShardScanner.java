@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
 import dev.muster.membership.NodeId;
+import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.StoreAccess;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import dev.muster.sharding.core.journal.Continuation;
@@ -72,9 +73,7 @@ final class DormantShardScanner extends AbstractActorWithTimers {
     @Override
     public Receive createReceive() {
         return receiveBuilder()
-                .matchEquals(
-                        Tick.INSTANCE,
-                        tick -> region.pekkoRegion().tell(ShardRegion.getCurrentRegionsInstance(), getSelf()))
+                .matchEquals(Tick.INSTANCE, tick -> queryRegionsIfNeeded())
                 .match(
                         ShardRegion.CurrentRegions.class,
                         current -> advanceScan(region.node()
@@ -88,12 +87,28 @@ final class DormantShardScanner extends AbstractActorWithTimers {
                 .build();
     }
 
+    private void queryRegionsIfNeeded() {
+        if (scan.needsRegions(this::canScan)) {
+            region.pekkoRegion().tell(ShardRegion.getCurrentRegionsInstance(), getSelf());
+        }
+    }
+
+    private boolean canScan(NodeId host) {
+        String typeName = region.typeContext().typeName();
+        return region.node().otherAvailableHosts(typeName).contains(host)
+                && !region.node().gracefulLeave().view().leavers().containsKey(host)
+                && !StoreAccess.of(getContext().getSystem()).hasLostStore(typeName, host);
+    }
+
     @SuppressWarnings("FutureReturnValueIgnored") // the outcome is sent to this actor
     private void advanceScan(Set<Address> regionAddresses) {
         List<Address> candidates = StoreAccess.of(getContext().getSystem())
                 .retainHostsWithStore(region.typeContext().typeName(), regionAddresses);
         if (!candidates.contains(self) || !self.equals(Collections.min(candidates, Member.addressOrdering()))) {
-            scan.suspend();
+            scan.suspend(candidates.stream()
+                    .min(Member.addressOrdering())
+                    .flatMap(host -> region.node().memberAt(ConsistentHashAllocation.hostAndPort(host)))
+                    .orElse(null));
             return;
         }
         Topology topology =

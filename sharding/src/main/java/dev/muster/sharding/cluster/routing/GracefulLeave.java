@@ -49,6 +49,11 @@ public final class GracefulLeave {
     private static final Logger LOG = OneLineLogger.of(GracefulLeave.class);
     private static final Duration TICK_INTERVAL = Duration.ofMillis(10);
 
+    /** A tick looks at every member, so its interval grows by one step for this many of them. */
+    private static final int MEMBERS_PER_TICK_INTERVAL = 10;
+
+    private static final int MAX_TICK_INTERVALS = 10;
+
     private final ShardingNode node;
     private final LeaveConditions conditions;
     private final CompletableFuture<Done> left = new CompletableFuture<>();
@@ -215,7 +220,8 @@ public final class GracefulLeave {
         if (view.phase() == NodeLeave.Phase.LEFT) {
             onLeft();
         } else {
-            node.cluster().schedule(TICK_INTERVAL, this::tick);
+            int intervals = Math.min(MAX_TICK_INTERVALS, 1 + node.members().size() / MEMBERS_PER_TICK_INTERVAL);
+            node.cluster().schedule(TICK_INTERVAL.multipliedBy(intervals), this::tick);
         }
     }
 

@@ -44,7 +44,9 @@ import org.slf4j.Logger;
  */
 final class ShardOwnerActor extends AbstractActorWithTimers implements OwnershipOutput.Handler, ShardStopper.Owner {
     private static final Logger LOG = OneLineLogger.of(ShardOwnerActor.class);
-    private static final Duration TICK = Duration.ofMillis(5);
+
+    /** How often the deadlines of a hand-off are checked, which are seconds long. */
+    private static final Duration TICK = Duration.ofMillis(100);
 
     private final EntityRegion region;
     private final ShardRouter router;
@@ -68,6 +70,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     private final ShardStopper stopper;
     private Service service = Service.NOBODY;
+    private int drainRepetitions;
 
     /** Whom the shard serves. Only on a leaving node is that less than everybody. */
     private enum Service {
@@ -236,7 +239,7 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
                 .match(StreamFlushed.class, this::onStreamFlushed)
                 .match(MemberRemoved.class, removed -> onMemberRemoved(removed.node()))
                 .matchEquals(Signal.TICK, tick -> applyOutputs(ownership.tick(node.nanoTime())))
-                .matchEquals(Signal.REPEAT, repeat -> applyOutputs(ownership.requestDrains()))
+                .matchEquals(Signal.REPEAT, repeat -> repeatDrainRequests())
                 .match(Start.class, start -> {})
                 .matchEquals(Signal.STOP, stop -> stopper.onStopRequested())
                 .matchEquals(Signal.SHUT_OUT_STAYERS, signal -> shutOutStayers())
@@ -401,14 +404,21 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
         node.controlActorOf(output.to()).tell(message, getSelf());
     }
 
+    private void repeatDrainRequests() {
+        drainRepetitions++;
+        applyOutputs(ownership.requestDrains());
+    }
+
     private void applyOutputs(List<OwnershipOutput> outputs) {
         outputs.forEach(output -> output.dispatchTo(this));
         List<NodeId> unflushed = ownership.unflushedSenders();
         router.setUnflushedSenders(unflushed);
-        if (!unflushed.isEmpty() && !getTimers().isTimerActive(Signal.REPEAT)) {
+        if (unflushed.isEmpty()) {
+            drainRepetitions = 0;
+        } else if (!getTimers().isTimerActive(Signal.REPEAT)) {
             getTimers()
                     .startSingleTimer(
-                            Signal.REPEAT, Signal.REPEAT, node.deadlines().repeat());
+                            Signal.REPEAT, Signal.REPEAT, node.deadlines().repeatAfter(drainRepetitions));
         }
     }
 }

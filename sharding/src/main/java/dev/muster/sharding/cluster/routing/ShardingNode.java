@@ -99,6 +99,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     private final ActorRef controlActor;
     private final GracefulLeave gracefulLeave;
     private final RunningShards runningShards = new RunningShards();
+    private volatile MemberIndex memberIndex = MemberIndex.EMPTY;
 
     ShardingNode(
             ExtendedActorSystem system,
@@ -272,16 +273,21 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
 
     /** Returns all members in this node's view of the cluster, whatever their status. */
     Collection<NodeId> members() {
-        List<NodeId> members = new ArrayList<>();
-        cluster.state().getMembers().forEach(member -> members.add(idOf(member.uniqueAddress())));
-        return members;
+        return currentMembers().ids();
+    }
+
+    private MemberIndex currentMembers() {
+        MemberIndex known = memberIndex;
+        MemberIndex current = known.updatedTo(cluster.state());
+        if (current != known) {
+            memberIndex = current;
+        }
+        return current;
     }
 
     /** Returns the member at a {@code host:port} address, if there is one. */
     public Optional<NodeId> memberAt(String address) {
-        return members().stream()
-                .filter(member -> member.address().equals(address))
-                .findFirst();
+        return currentMembers().findAt(address);
     }
 
     /** Returns the member on which an actor runs, or empty if its node is no longer a member. */
@@ -527,12 +533,7 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
     }
 
     private Set<String> rolesOf(NodeId node) {
-        for (Member member : cluster.state().getMembers()) {
-            if (idOf(member.uniqueAddress()).equals(node)) {
-                return member.getRoles();
-            }
-        }
-        return Set.of();
+        return currentMembers().rolesOf(node);
     }
 
     @Override

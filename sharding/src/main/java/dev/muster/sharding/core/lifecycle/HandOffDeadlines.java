@@ -1,5 +1,6 @@
 package dev.muster.sharding.core.lifecycle;
 
+import dev.muster.membership.retry.Backoff;
 import java.time.Duration;
 import java.util.List;
 
@@ -51,6 +52,14 @@ public record HandOffDeadlines(
         requireAscending(repeat, prepare, movedSender, senders);
         requireAscending(queues, promptStop, backgroundWork, awaitedWork, siblings, stall);
         requireAscending(step, reserve, stall);
+    }
+
+    /**
+     * Returns the delay before a message to many members is sent again. It doubles after the second repetition, up to
+     * four times {@link #repeat}, because by then the recipients are more likely to be slow than to have missed it.
+     */
+    public Duration repeatAfter(int repetitions) {
+        return Backoff.doubling(repeat.toNanos(), 2).delay(repetitions);
     }
 
     private static void requireAscending(Duration... limits) {

@@ -124,7 +124,7 @@ public final class CoalescingExecutor extends AbstractExecutorService {
                 if (startedTasks.get() < submittedBefore) {
                     addWorker();
                 }
-            } while (submittedTasks.get() != submittedBefore);
+            } while (submittedTasks.get() != submittedBefore && workers.get() > 0);
             isMonitoring.set(false);
         } while (!queue.isEmpty() && isMonitoring.compareAndSet(false, true));
     }

@@ -17,6 +17,14 @@ class StoreAccessTableTest {
     private long nowNanos = Long.MAX_VALUE - Duration.ofSeconds(10).toNanos();
 
     @Test
+    void a_joining_host_gets_no_shards_and_makes_no_member_probe_the_store() {
+        table.onReport("a", StoreAccessReport.joining(List.of(TYPE), 1).blockedTypes(), nowNanos);
+
+        assertThat(avoided()).containsExactly("a");
+        assertThat(table.hasBlockedHost(nowNanos)).isFalse();
+    }
+
+    @Test
     void a_host_that_alone_has_lost_the_store_is_evacuated_once() {
         report(100, "a", "bc");
 

@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.membership.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +34,24 @@ class DormantShardScanTest {
     }
 
     @Test
+    void a_host_that_does_not_scan_queries_the_coordinator_once_in_thirty_ticks() {
+        scan.suspend(new NodeId("a", 1, 1));
+
+        long queries = IntStream.range(0, 30)
+                .filter(tick -> scan.needsRegions(host -> true))
+                .count();
+
+        assertThat(queries).isEqualTo(1);
+    }
+
+    @Test
+    void a_host_queries_the_coordinator_as_soon_as_the_scanning_host_fails() {
+        scan.suspend(new NodeId("a", 1, 1));
+
+        assertThat(scan.needsRegions(host -> false)).isTrue();
+    }
+
+    @Test
     void an_idle_cluster_reads_all_dormant_shards_in_turn() {
         settle(8);
 
@@ -55,7 +74,7 @@ class DormantShardScanTest {
     void a_host_that_scans_again_reads_all_shards() {
         settle(4);
 
-        scan.suspend();
+        scan.suspend(null);
 
         assertThat(readsDuring(TICK)).containsExactly(0, 1, 2, 3);
     }
