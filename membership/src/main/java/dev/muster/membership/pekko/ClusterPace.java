@@ -23,6 +23,7 @@ public final class ClusterPace {
     private static final String LEADER = "pekko.cluster.leader-actions-interval";
     private static final String REAPER = "pekko.cluster.unreachable-nodes-reaper-interval";
     private static final String HEARTBEAT = DETECTOR + ".heartbeat-interval";
+    private static final String MONITORS = DETECTOR + ".monitored-by-nr-of-members";
     private static final String WEAKLY_UP = "pekko.cluster.allow-weakly-up-members";
     private static final String HANDSHAKE = "pekko.remote.artery.advanced.inject-handshake-interval";
     private static final String STOP_IDLE = "pekko.remote.artery.advanced.stop-idle-outbound-after";
@@ -43,6 +44,10 @@ public final class ClusterPace {
         // Pekko measures this wait by counting the leader's ticks, which are its own and those of the pacer.
         if (config.getString(WEAKLY_UP).matches("\\d.*")) { // It can also be on or off.
             values.put(WEAKLY_UP, config.getDuration(WEAKLY_UP).toMillis() * (SLOWDOWN + 1) + " ms");
+        }
+        // SWIM watches all members, and ExtraMonitors passes its findings to Pekko.
+        if ("reference.conf".equals(config.getValue(MONITORS).origin().resource())) {
+            values.put(MONITORS, 3);
         }
         // ControlTransport repeats the handshake at once if a peer may have restarted.
         // Artery stops a connection that has had no handshake for its idle time, even if it carries messages.

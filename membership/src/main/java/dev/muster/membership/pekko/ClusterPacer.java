@@ -2,14 +2,20 @@ package dev.muster.membership.pekko;
 
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.apache.pekko.actor.AbstractActorWithTimers;
+import org.apache.pekko.actor.ActorIdentity;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSelection;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.Identify;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.ClusterEvent;
@@ -18,6 +24,7 @@ import org.apache.pekko.cluster.InternalClusterAction;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.UniqueAddress;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Drives Pekko's gossip, leader, reaper and heartbeats at their full rate while membership is not settled, by sending
@@ -25,10 +32,29 @@ import org.apache.pekko.cluster.UniqueAddress;
  *
  * <p>A cluster event, a change in SWIM's view or a late heartbeat starts the ticks at once. They stop when there has
  * been none of these for a few heartbeats, and all members are up, healthy and have seen the same gossip.
+ *
+ * <p>If all members of a large cluster sped up, one change would cost more than the cluster can bear. There, gossip
+ * goes through the leader (see {@link GossipStar}), and a node sends faster heartbeats only while one is overdue. In any
+ * cluster, a tick is skipped while Pekko's daemon has not handled the previous one. The pacer also runs the
+ * {@link ExtraMonitors}.
  */
 public final class ClusterPacer extends AbstractActorWithTimers {
     private static final String DAEMON = "/system/cluster/core/daemon";
+    private static final String HEARTBEAT_RECEIVER = "/system/cluster/heartbeatReceiver";
     private static final Duration USUAL_HANDSHAKE_INTERVAL = Duration.ofSeconds(1);
+
+    private static final int MAX_SMALL_CLUSTER = 8;
+
+    /**
+     * The pacer's connection to SWIM.
+     *
+     * @param takeOverdueHeartbeat returns whether a heartbeat has been overdue since the previous call
+     * @param setListener sets the action to run when either function may have a new result
+     */
+    public record SwimSignals(
+            Function<UniqueAddress, PeerCondition> conditionOf,
+            BooleanSupplier takeOverdueHeartbeat,
+            Consumer<Runnable> setListener) {}
 
     private enum Signal implements DeadLetterSuppression {
         WAKE,
@@ -39,8 +65,9 @@ public final class ClusterPacer extends AbstractActorWithTimers {
     }
 
     private final Cluster cluster;
-    private final Predicate<UniqueAddress> isHealthy;
-    private final Consumer<Runnable> setListener;
+    private final SwimSignals swim;
+    private final GossipStar<Address> star;
+    private final ExtraMonitors<UniqueAddress> extraMonitors;
     private final Duration gossipInterval;
     private final Duration heartbeatInterval;
     private final ActorSelection daemon = getContext().actorSelection(DAEMON);
@@ -49,28 +76,26 @@ public final class ClusterPacer extends AbstractActorWithTimers {
     private final Set<Address> memberAddresses = new HashSet<>();
 
     private long restNanos;
+    private boolean isDaemonBusy;
 
-    private ClusterPacer(
-            Cluster cluster, Predicate<UniqueAddress> isHealthy, Consumer<Runnable> setListener, int slowdown) {
+    private ClusterPacer(Cluster cluster, SwimSignals swim, int slowdown) {
         this.cluster = cluster;
-        this.isHealthy = isHealthy;
-        this.setListener = setListener;
+        this.swim = swim;
+        this.star = new GossipStar<>(cluster.selfAddress());
+        this.extraMonitors = new ExtraMonitors<>(cluster.selfUniqueAddress());
         this.gossipInterval =
                 Duration.ofNanos(cluster.settings().GossipInterval().toNanos() / slowdown);
         this.heartbeatInterval =
                 Duration.ofNanos(cluster.settings().HeartbeatInterval().toNanos() / slowdown);
     }
 
-    /** Starts the pacer if Pekko's intervals have been lengthened. The functions connect it to SWIM's view. */
-    public static void startIfNeeded(
-            Cluster cluster, Predicate<UniqueAddress> isHealthy, Consumer<Runnable> setListener) {
+    /** Starts the pacer if Pekko's intervals have been lengthened. */
+    public static void startIfNeeded(Cluster cluster, SwimSignals swim) {
         int slowdown = ClusterPace.readSlowdown(cluster.settings().FailureDetectorConfig());
         if (slowdown > 1) {
             cluster.system()
                     .systemActorOf(
-                            Props.create(
-                                            ClusterPacer.class,
-                                            () -> new ClusterPacer(cluster, isHealthy, setListener, slowdown))
+                            Props.create(ClusterPacer.class, () -> new ClusterPacer(cluster, swim, slowdown))
                                     .withDispatcher(cluster.settings().UseDispatcher()),
                             "muster-pacer");
         }
@@ -79,7 +104,7 @@ public final class ClusterPacer extends AbstractActorWithTimers {
     @Override
     public void preStart() {
         ActorRef self = getSelf();
-        setListener.accept(() -> self.tell(Signal.WAKE, ActorRef.noSender()));
+        swim.setListener().accept(() -> self.tell(Signal.WAKE, ActorRef.noSender()));
         cluster.subscribe(
                 self,
                 ClusterEvent.initialStateAsEvents(),
@@ -92,7 +117,7 @@ public final class ClusterPacer extends AbstractActorWithTimers {
 
     @Override
     public void postStop() {
-        setListener.accept(() -> {}); // A static map holds the view, which must not keep the actor system.
+        swim.setListener().accept(() -> {}); // A static map holds the view, which must not keep the actor system.
     }
 
     @Override
@@ -105,8 +130,16 @@ public final class ClusterPacer extends AbstractActorWithTimers {
                 .matchEquals(
                         Signal.HANDSHAKE,
                         signal -> Artery.of(cluster.system()).ifPresent(this::repeatHandshakesWithOutsiders))
-                .matchAny(change -> wake())
+                .match(ActorIdentity.class, handled -> isDaemonBusy = false)
+                .match(ClusterHeartbeatSender.HeartbeatRsp.class, response -> onExtraHeartbeat(response.from()))
+                .matchEquals(Signal.WAKE, signal -> wake())
+                .matchAny(this::onClusterEvent)
                 .build();
+    }
+
+    private void onClusterEvent(Object event) {
+        ClusterInternals.seenBy(event).ifPresentOrElse(star::onSeenChanged, star::onNewVersion);
+        wake();
     }
 
     private void wake() {
@@ -123,17 +156,98 @@ public final class ClusterPacer extends AbstractActorWithTimers {
             getTimers().cancel(Signal.HEARTBEAT);
             return;
         }
+        if (isDaemonBusy) {
+            return;
+        }
+        ClusterEvent.CurrentClusterState state = cluster.state();
+        Map<UniqueAddress, PeerCondition> conditions = new LinkedHashMap<>();
+        state.getMembers()
+                .forEach(member -> conditions.put(member.uniqueAddress(), conditionOf(member.uniqueAddress())));
+        if (state.allDataCenters().size() == 1) {
+            extraMonitors
+                    .update(conditions, member -> cluster.failureDetector().isMonitoring(member.address()))
+                    .forEach(member -> cluster.failureDetector().heartbeat(member.address()));
+        }
         tell(daemon, InternalClusterAction.ReapUnreachableTick$.MODULE$);
         tell(daemon, InternalClusterAction.LeaderActionsTick$.MODULE$);
+        if (canGossipThroughLeader(state)) {
+            gossipThroughLeader(state.getLeader(), conditions);
+        } else {
+            gossipAtRandom();
+        }
+        isDaemonBusy = true;
+        daemon.tell(new Identify(Signal.GOSSIP), getSelf());
+    }
+
+    /**
+     * Random gossip finds a way around a leader that this node cannot reach. It also shows all members soon that an
+     * accused member is alive, which downing needs to tell a broken link from a failure.
+     */
+    private boolean canGossipThroughLeader(ClusterEvent.CurrentClusterState state) {
+        return isLarge(state)
+                && CollectionConverters.asJava(state.members()).stream()
+                        .anyMatch(member -> member.address().equals(state.getLeader())
+                                && conditionOf(member.uniqueAddress()) == PeerCondition.HEALTHY)
+                && state.getUnreachable().stream()
+                        .allMatch(member -> conditionOf(member.uniqueAddress()) != PeerCondition.HEALTHY);
+    }
+
+    private void gossipThroughLeader(Address leader, Map<UniqueAddress, PeerCondition> conditions) {
+        List<Address> others = conditions.keySet().stream()
+                .filter(member ->
+                        conditions.get(member) != PeerCondition.FAILED && !member.equals(cluster.selfUniqueAddress()))
+                .map(UniqueAddress::address)
+                .toList();
+        star.takeRecipients(leader, others)
+                .forEach(member -> tell(daemon, new InternalClusterAction.SendGossipTo(member)));
+    }
+
+    private void gossipAtRandom() {
         tell(daemon, InternalClusterAction.GossipTick$.MODULE$);
         // Pekko adds rounds while a member is down or few have seen a change, but delays them by its slow interval.
         getTimers().startSingleTimer(Signal.EXTRA_GOSSIP, Signal.EXTRA_GOSSIP, gossipInterval.dividedBy(3));
     }
 
     private void tickHeartbeats() {
-        if (cluster.state().members().size() > 1) { // The sender exists only while this node is a member.
+        ClusterEvent.CurrentClusterState state = cluster.state();
+        boolean isNeeded = swim.takeOverdueHeartbeat().getAsBoolean() || !isLarge(state);
+        if (isNeeded && state.members().size() > 1) { // The sender exists only while this node is a member.
             tell(heartbeatSender, ClusterHeartbeatSender.HeartbeatTick$.MODULE$);
         }
+        for (UniqueAddress member : extraMonitors.monitored()) {
+            if (conditionOf(member) != PeerCondition.FAILED) {
+                getContext()
+                        .actorSelection(member.address() + HEARTBEAT_RECEIVER)
+                        .tell(
+                                new ClusterHeartbeatSender.Heartbeat(cluster.selfAddress(), 0, System.nanoTime()),
+                                getSelf());
+            }
+        }
+    }
+
+    /** If the member has become a neighbor in the ring, its next heartbeat creates the detector again. */
+    private void onExtraHeartbeat(UniqueAddress member) {
+        if (!extraMonitors.contains(member)) {
+            return;
+        }
+        if (conditionOf(member) == PeerCondition.HEALTHY) {
+            extraMonitors.remove(member);
+            cluster.failureDetector().remove(member.address());
+        } else {
+            cluster.failureDetector().heartbeat(member.address());
+        }
+    }
+
+    private PeerCondition conditionOf(UniqueAddress member) {
+        return member.equals(cluster.selfUniqueAddress())
+                ? PeerCondition.HEALTHY
+                : swim.conditionOf().apply(member);
+    }
+
+    /** Each data center has its own leader, so a cluster of several is paced like a small one. */
+    private static boolean isLarge(ClusterEvent.CurrentClusterState state) {
+        return state.members().size() > MAX_SMALL_CLUSTER
+                && state.allDataCenters().size() == 1;
     }
 
     /** SWIM notices the restart of a member, but not that of another actor system to which the application sends. */
@@ -155,13 +269,14 @@ public final class ClusterPacer extends AbstractActorWithTimers {
     private boolean isSettled() {
         ClusterEvent.CurrentClusterState state = cluster.state();
         for (Member member : state.getMembers()) {
-            UniqueAddress node = member.uniqueAddress();
-            if (!(node.equals(cluster.selfUniqueAddress()) || isHealthy.test(node))
+            if (conditionOf(member.uniqueAddress()) != PeerCondition.HEALTHY
                     || !member.status().equals(MemberStatus.up())
                     || !state.seenBy().contains(member.address())) {
                 return false;
             }
         }
-        return state.members().nonEmpty() && state.unreachable().isEmpty();
+        return state.members().nonEmpty()
+                && state.unreachable().isEmpty()
+                && extraMonitors.monitored().isEmpty();
     }
 }

@@ -194,7 +194,11 @@ public final class SwimExtension implements Extension {
         new SwimAccess(view, settings.linkFailedAfter()).register(system.eventStream());
         system.registerOnTermination(() -> SwimAccess.unregister(system.eventStream()));
         ClusterPacer.startIfNeeded(
-                cluster, node -> view.isHealthy(MembershipView.toNodeId(node)), view::setChangeListener);
+                cluster,
+                new ClusterPacer.SwimSignals(
+                        node -> view.conditionOf(MembershipView.toNodeId(node)),
+                        view::takeOverdueHeartbeat,
+                        view::setChangeListener));
         ConnectionMonitor connections = ConnectionMonitor.of(system);
         connections.start(config.getDuration(
                 "muster.downing." + SwimConfig.readProfileName(config, "muster.downing") + ".lease"));

@@ -4,6 +4,7 @@ import dev.muster.membership.ContactPoint;
 import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
+import dev.muster.membership.pekko.PeerCondition;
 import dev.muster.membership.swim.SwimOutput.Link;
 import java.util.Collections;
 import java.util.Map;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Publishes SWIM's state to other threads, which can read it without blocking. {@link SwimActor} writes everything
@@ -28,6 +30,7 @@ public final class SwimView {
     record PeerState(MemberState memberState, Link link) {}
 
     private final ConcurrentMap<ContactPoint, PeerState> peerStates = new ConcurrentHashMap<>();
+    private final AtomicBoolean hasOverdueHeartbeat = new AtomicBoolean();
     private final Set<NodeId> downedNodes = ConcurrentHashMap.newKeySet();
     final ProbeLog probeLog = new ProbeLog();
     volatile double suspicionThreshold;
@@ -50,6 +53,34 @@ public final class SwimView {
                 && state.link() == Link.UP
                 && !isIsolated
                 && !isDowned(node);
+    }
+
+    PeerCondition conditionOf(NodeId node) {
+        if (isHealthy(node)) {
+            return PeerCondition.HEALTHY;
+        }
+        if (isDowned(node)) {
+            return PeerCondition.FAILED;
+        }
+        PeerState state = peerStates.get(node.contactPoint());
+        if (state == null || isIsolated) {
+            return PeerCondition.UNCERTAIN;
+        }
+        MemberState member = state.memberState();
+        if (!member.node().equals(node) || member.status() == Status.UNREACHABLE) {
+            return PeerCondition.FAILED;
+        }
+        return member.status() == Status.ALIVE ? PeerCondition.LINK_DOWN : PeerCondition.UNCERTAIN;
+    }
+
+    void onHeartbeatOverdue() {
+        hasOverdueHeartbeat.set(true);
+        notifyChange();
+    }
+
+    /** Returns whether one of Pekko's heartbeats has been overdue since the previous call. */
+    boolean takeOverdueHeartbeat() {
+        return hasOverdueHeartbeat.getAndSet(false);
     }
 
     /** Sets the listener for anything that may change a peer's reachability. Any thread may call it. */

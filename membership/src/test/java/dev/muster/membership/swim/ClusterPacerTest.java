@@ -43,6 +43,21 @@ class ClusterPacerTest {
     }
 
     @Test
+    void a_large_cluster_forms_and_finds_all_of_many_crashed_members_with_one_monitor_each() throws Exception {
+        List<ActorSystem> cluster =
+                nodes.startCluster(10, PACED + "pekko.cluster.failure-detector.monitored-by-nr-of-members = 1");
+        List<ActorSystem> crashed = cluster.subList(6, 10);
+        List<NodeId> ids = crashed.stream().map(PlainNodes::nodeOf).toList();
+
+        for (ActorSystem system : crashed) {
+            PlainNodes.kill(system);
+        }
+
+        nodes.await(() -> cluster.subList(0, 6).stream()
+                .allMatch(survivor -> PlainNodes.unreachable(survivor).containsAll(ids)));
+    }
+
+    @Test
     void a_resting_cluster_detects_and_removes_a_crashed_member() throws Exception {
         List<ActorSystem> cluster = nodes.startCluster(3, PACED);
         NodeId crashed = PlainNodes.nodeOf(cluster.get(2));

@@ -1,5 +1,6 @@
 package dev.muster.runtime.config;
 
+import dev.muster.membership.pekko.TicklessScheduler;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
@@ -354,6 +355,9 @@ public final class NodeConfig {
         values.put(ARTERY + "use-control-stream-dispatcher", ShardingConfig.TRANSPORT_DISPATCHER);
         values.put("pekko.io.tcp.worker-dispatcher", ShardingConfig.TRANSPORT_DISPATCHER);
         values.put("pekko.remote.artery.advanced.inbound-lanes", 1);
+        values.put("pekko.scheduler.implementation", TicklessScheduler.class.getName());
+        // Nothing subscribes to the shard allocations, so this timer would only wake an idle node.
+        values.put("pekko.cluster.sharding.distributed-data.notify-subscribers-interval", "1 min");
         values.put("pekko.logging-filter", "org.apache.pekko.event.slf4j.Slf4jLoggingFilter");
         values.put("pekko.loglevel", "INFO");
         // Each of these features loads JDK classes that cost about a tenth of the startup time. Applications that need
