@@ -1,5 +1,7 @@
 package dev.muster.crdt.replication;
 
+import java.util.function.Predicate;
+import java.util.Collection;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.causal.Fingerprint;
 import dev.muster.crdt.causal.Key;
@@ -20,6 +22,9 @@ import java.util.random.RandomGenerator;
  * write in flight. Only peers compare their data. Other members exchange summaries only until they are in sync about
  * departed replicas.
  *
+ * <p>A node with many neighbors sends each its summaries less often, unless data may be missing. It also waits after a
+ * change of members, so that changes that come together share one round between all pairs of members.
+ *
  * <p>Not thread safe; only the replicator uses it.
  */
 final class CrdtAntiEntropy {
@@ -34,7 +39,13 @@ final class CrdtAntiEntropy {
     /** Busy shards always differ, so their digests are compared only once in this many summary intervals. */
     private static final int INTERVALS_PER_DIGEST_CHECK = 5;
 
+    /** The summary interval grows by its own length for each further group of this many neighbors. */
+    private static final int NEIGHBORS_PER_INTERVAL = 8;
+
+    private static final int MAX_INTERVAL_FACTOR = 8;
+
     private final Keyspace keyspace;
+    private final JoinTracker join;
     private final MemberAgreement agreement;
     private final ShardFetches fetches;
     private final DigestChecks digests;
@@ -42,22 +53,61 @@ final class CrdtAntiEntropy {
     private final long summaryIntervalNanos;
     private final Backoff summaryBackoff;
     private final long recheckNanos;
+    private int peerFactor = 1;
+    private int memberFactor = 1;
 
     CrdtAntiEntropy(
             Keyspace keyspace,
             MemberAgreement agreement,
+            JoinTracker join,
             ShardFetches fetches,
             DigestChecks digests,
             CrdtSettings settings,
             RandomGenerator random) {
         this.keyspace = keyspace;
         this.agreement = agreement;
+        this.join = join;
         this.fetches = fetches;
         this.digests = digests;
         this.random = random;
         this.summaryIntervalNanos = settings.digestInterval().toNanos();
         this.summaryBackoff = Backoff.doubling(summaryIntervalNanos, MAX_INTERVAL_DOUBLINGS);
         this.recheckNanos = settings.retransmitAfter().toNanos() / 2;
+    }
+
+    /** Returns whether a node can afford a summary to each of this many neighbors at every event. */
+    static boolean isFewEnough(int neighborCount) {
+        return neighborCount <= NEIGHBORS_PER_INTERVAL;
+    }
+
+    private static int intervalFactor(long neighborCount) {
+        return (int) Math.min(MAX_INTERVAL_FACTOR, 1 + Math.max(0, neighborCount - 1) / NEIGHBORS_PER_INTERVAL);
+    }
+
+    /**
+     * Schedules the summaries that restore the agreement. Others wait for a node that is joining and for the first
+     * member, so these two never delay theirs.
+     *
+     * @param mayLackData whether the change can have left this node or the neighbor without some of the other's data
+     */
+    void onMembersChanged(long nowNanos, Collection<Neighbor> neighbors, Predicate<Neighbor> mayLackData) {
+        memberFactor = intervalFactor(neighbors.size());
+        peerFactor = intervalFactor(neighbors.stream().filter(neighbor -> neighbor.isPeer).count());
+        for (Neighbor neighbor : neighbors) {
+            if (memberFactor == 1 || isAwaited() || mayLackData.test(neighbor) || (neighbor.isPeer && neighbor.mayDiffer)) {
+                neighbor.scheduleSummaryNow(nowNanos);
+                continue;
+            }
+            long dueNanos = nowNanos + (memberFactor - 1) * summaryIntervalNanos + random.nextLong(summaryIntervalNanos);
+            // Frequent changes must not keep peers from comparing their data.
+            if (!neighbor.isPeer || dueNanos - neighbor.nextSummaryNanos < 0) {
+                neighbor.nextSummaryNanos = dueNanos;
+            }
+        }
+    }
+
+    private boolean isAwaited() {
+        return !join.hasJoined() || agreement.isFirstMember();
     }
 
     /**
@@ -73,7 +123,7 @@ final class CrdtAntiEntropy {
         if (!isInSync) {
             neighbor.quietRounds = 0;
         }
-        scheduleNextSummary(nowNanos, neighbor);
+        scheduleNextSummary(nowNanos, neighbor, !isInSync && (isRestoring || isAwaited()));
         if (neighbor.isPeer || !isInSync || neighbor.awaitsSummary) {
             neighbor.awaitsSummary = false;
             neighbor.summarySalt = random.nextInt(1, SALT_BOUND);
@@ -85,8 +135,9 @@ final class CrdtAntiEntropy {
         }
     }
 
-    private void scheduleNextSummary(long nowNanos, Neighbor neighbor) {
-        long interval = summaryBackoff.delayNanos(1 + neighbor.quietRounds++ / QUIET_ROUNDS_PER_DOUBLING);
+    private void scheduleNextSummary(long nowNanos, Neighbor neighbor, boolean isUrgent) {
+        int factor = isUrgent || (neighbor.isPeer && neighbor.mayDiffer) ? 1 : neighbor.isPeer ? peerFactor : memberFactor;
+        long interval = factor * summaryBackoff.delayNanos(1 + neighbor.quietRounds++ / QUIET_ROUNDS_PER_DOUBLING);
         neighbor.nextSummaryNanos = nowNanos + interval + random.nextLong(summaryIntervalNanos / 4 + 1);
     }
 
@@ -123,7 +174,7 @@ final class CrdtAntiEntropy {
             from.mayDiffer = false;
             from.mismatchRounds = 0;
             from.hasSentShardHashes = false;
-            scheduleNextSummary(nowNanos, from);
+            scheduleNextSummary(nowNanos, from, false);
         } else if (!from.mayDiffer) {
             from.markMayDiffer();
             from.nextSummaryNanos = nowNanos + recheckNanos;

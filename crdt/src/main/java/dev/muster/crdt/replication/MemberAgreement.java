@@ -69,7 +69,6 @@ final class MemberAgreement {
             members.add(neighbor.node.uid());
             neighbor.reportedDepartedHash = null;
             neighbor.agreedDepartedHash = null;
-            neighbor.scheduleSummaryNow(nowNanos);
         }
         departed.removeAll(members);
         membersHash = members.stream().reduce(0L, Fingerprint::of);

@@ -1,5 +1,6 @@
 package dev.muster.crdt.replication;
 
+import java.util.TreeSet;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
@@ -99,7 +100,7 @@ public final class Replicator {
         this.queries = new ContextQueries(keyspace, join, limits, retransmitNanos);
         this.fetches = new ShardFetches(keyspace, neighbors, limits, retransmitNanos);
         this.digests = new DigestChecks(keyspace, agreement, limits, retransmitNanos);
-        this.antiEntropy = new CrdtAntiEntropy(keyspace, agreement, fetches, digests, settings, random);
+        this.antiEntropy = new CrdtAntiEntropy(keyspace, agreement, join, fetches, digests, settings, random);
         this.quorumRequests = new QuorumRequests(keyspace, fetches, retransmitNanos);
         this.sessionCatchUps = new SessionCatchUps(keyspace, fetches, garbageCollector, retransmitNanos);
     }
@@ -108,13 +109,18 @@ public final class Replicator {
     public void onMembersChanged(long nowNanos, SortedMap<NodeId, MemberCapabilities> members) {
         if (members.equals(lastMembers)) {
             // The set of members is unchanged, but a peer may be reachable again. Compare with the peers only, because
-            // a full resynchronization would message every member.
-            peers.forEach(peer -> peer.scheduleSummaryNow(nowNanos));
+            // a full resynchronization would message every member. Among many, onMembershipEvent picks the one peer.
+            if (CrdtAntiEntropy.isFewEnough(neighbors.size())) {
+                peers.forEach(peer -> peer.scheduleSummaryNow(nowNanos));
+            }
             return;
         }
         lastMembers = new TreeMap<>(members);
         Set<NodeId> nodes = members.keySet();
-        neighbors.keySet().retainAll(nodes);
+        boolean hasDeparture = neighbors.keySet().retainAll(nodes);
+        Set<NodeId> formerNeighbors = new TreeSet<>(neighbors.keySet());
+        Set<NodeId> formerPeers = new TreeSet<>();
+        peers.forEach(peer -> formerPeers.add(peer.node));
         for (NodeId node : nodes) {
             if (!node.equals(self)) {
                 neighbors.computeIfAbsent(
@@ -130,6 +136,11 @@ public final class Replicator {
         neighbors.values().forEach(neighbor -> neighbor.isPeer = peerIds.contains(neighbor.node));
         peers = neighbors.values().stream().filter(neighbor -> neighbor.isPeer).toList();
         garbageCollector.onMembersChanged(nowNanos, agreement.onMembersChanged(nowNanos));
+        antiEntropy.onMembersChanged(
+                nowNanos,
+                neighbors.values(),
+                neighbor -> !formerNeighbors.contains(neighbor.node)
+                        || (neighbor.isPeer && (hasDeparture || !formerPeers.contains(neighbor.node))));
         join.onMembersChanged(nodes);
         durableWriter.onMembersChanged(members);
         expiry.setPrefixes(members.values().stream()
@@ -140,13 +151,16 @@ public final class Replicator {
     }
 
     /** Notes whether a member is reachable or leaving. Call it after {@link #onMembersChanged}. */
-    public void onMembershipEvent(MembershipEvent event) {
+    public void onMembershipEvent(long nowNanos, MembershipEvent event) {
         Neighbor neighbor = neighbors.get(event.node());
         if (neighbor == null) {
             return;
         }
         if (event instanceof MembershipEvent.Unreachable || event instanceof MembershipEvent.Reachable) {
             neighbor.isUnreachable = event instanceof MembershipEvent.Unreachable;
+        }
+        if (event instanceof MembershipEvent.Reachable && neighbor.isPeer) {
+            neighbor.scheduleSummaryNow(nowNanos);
         }
         neighbor.isLeaving |= event instanceof MembershipEvent.Leaving;
     }

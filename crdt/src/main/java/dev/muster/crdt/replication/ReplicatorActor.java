@@ -462,7 +462,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         recordWork();
         knownMembers = knownMembers.updatedWith(event);
         replicator.onMembersChanged(System.nanoTime(), dependencies.roles.capabilitiesOf(knownMembers.current()));
-        replicator.onMembershipEvent(event);
+        replicator.onMembershipEvent(System.nanoTime(), event);
         isDowned |= event instanceof MembershipEvent.Downed && event.node().equals(self);
         remoteReplicators.keySet().retainAll(knownMembers.current());
         membersByUid.clear();

@@ -154,7 +154,7 @@ public final class SimulatedReplica implements HandleContext.Replication, LogTas
         SortedMap<NodeId, MemberCapabilities> current = new TreeMap<>();
         members.current().forEach(member -> current.put(member, capabilities));
         replicator.onMembersChanged(host.nanoTime(), current);
-        replicator.onMembershipEvent(event);
+        replicator.onMembershipEvent(host.nanoTime(), event);
         topics.onMembershipEvent(host.nanoTime(), event);
         recordWork();
     }

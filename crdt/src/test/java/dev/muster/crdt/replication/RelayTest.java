@@ -68,6 +68,28 @@ class RelayTest {
     }
 
     @Test
+    void joins_in_quick_succession_share_one_round_of_summaries() {
+        start(NODES);
+        cluster.runFor(10 * SimulatedCluster.SECOND);
+        SimulatedCluster.Node member = cluster.node(NODES / 2);
+        List<ReplicationMessage> sent = new ArrayList<>();
+        cluster.sending = (from, message) -> {
+            if (from.equals(member) && message instanceof ReplicationMessage.Summary) {
+                sent.add(message);
+            }
+            return message;
+        };
+
+        for (int joiner = NODES; joiner < NODES + 8; joiner++) {
+            cluster.start(joiner);
+            cluster.runFor(500 * MILLI);
+        }
+        cluster.runFor(6 * SimulatedCluster.SECOND);
+
+        assertThat(sent.size()).isLessThan(4 * NODES); // A round for each join would be over twice as many.
+    }
+
+    @Test
     void the_test_detects_members_that_do_not_relay() {
         start(NODES);
         cluster.sending = (from, message) -> message instanceof ReplicationMessage.Deltas && from.id.uid() != 1

@@ -211,7 +211,7 @@ public final class SimulatedCluster {
             SortedMap<NodeId, MemberCapabilities> members = new TreeMap<>();
             known.current().forEach(node -> members.put(node, abilitiesOf.get(node)));
             replicator.onMembersChanged(network.nowNanos(), members);
-            replicator.onMembershipEvent(event);
+            replicator.onMembershipEvent(network.nowNanos(), event);
             topics.onMembershipEvent(network.nowNanos(), event);
         }
 
