@@ -1,7 +1,5 @@
 package dev.muster.crdt.replication;
 
-import java.util.function.Predicate;
-import java.util.Collection;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.causal.Fingerprint;
 import dev.muster.crdt.causal.Key;
@@ -11,7 +9,9 @@ import dev.muster.crdt.replication.ReplicationMessage.ShardHashes;
 import dev.muster.crdt.replication.ReplicationMessage.Summary;
 import dev.muster.membership.retry.Backoff;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
@@ -92,13 +92,18 @@ final class CrdtAntiEntropy {
      */
     void onMembersChanged(long nowNanos, Collection<Neighbor> neighbors, Predicate<Neighbor> mayLackData) {
         memberFactor = intervalFactor(neighbors.size());
-        peerFactor = intervalFactor(neighbors.stream().filter(neighbor -> neighbor.isPeer).count());
+        peerFactor = intervalFactor(
+                neighbors.stream().filter(neighbor -> neighbor.isPeer).count());
         for (Neighbor neighbor : neighbors) {
-            if (memberFactor == 1 || isAwaited() || mayLackData.test(neighbor) || (neighbor.isPeer && neighbor.mayDiffer)) {
+            if (memberFactor == 1
+                    || isAwaited()
+                    || mayLackData.test(neighbor)
+                    || (neighbor.isPeer && neighbor.mayDiffer)) {
                 neighbor.scheduleSummaryNow(nowNanos);
                 continue;
             }
-            long dueNanos = nowNanos + (memberFactor - 1) * summaryIntervalNanos + random.nextLong(summaryIntervalNanos);
+            long dueNanos =
+                    nowNanos + (memberFactor - 1) * summaryIntervalNanos + random.nextLong(summaryIntervalNanos);
             // Frequent changes must not keep peers from comparing their data.
             if (!neighbor.isPeer || dueNanos - neighbor.nextSummaryNanos < 0) {
                 neighbor.nextSummaryNanos = dueNanos;
@@ -136,7 +141,8 @@ final class CrdtAntiEntropy {
     }
 
     private void scheduleNextSummary(long nowNanos, Neighbor neighbor, boolean isUrgent) {
-        int factor = isUrgent || (neighbor.isPeer && neighbor.mayDiffer) ? 1 : neighbor.isPeer ? peerFactor : memberFactor;
+        int factor =
+                isUrgent || (neighbor.isPeer && neighbor.mayDiffer) ? 1 : neighbor.isPeer ? peerFactor : memberFactor;
         long interval = factor * summaryBackoff.delayNanos(1 + neighbor.quietRounds++ / QUIET_ROUNDS_PER_DOUBLING);
         neighbor.nextSummaryNanos = nowNanos + interval + random.nextLong(summaryIntervalNanos / 4 + 1);
     }

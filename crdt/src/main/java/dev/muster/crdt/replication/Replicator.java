@@ -1,6 +1,5 @@
 package dev.muster.crdt.replication;
 
-import java.util.TreeSet;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Level;
 import dev.muster.crdt.SessionToken;
@@ -22,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 

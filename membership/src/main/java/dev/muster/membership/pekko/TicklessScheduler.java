@@ -85,6 +85,7 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
     }
 
     @Override
+    @SuppressWarnings("deprecation") // AbstractScheduler leaves this overload abstract.
     public Cancellable schedule(Duration initialDelay, Duration interval, Runnable task, ExecutionContext executor) {
         return schedule(DurationConverters.toScala(initialDelay), DurationConverters.toScala(interval), task, executor);
     }

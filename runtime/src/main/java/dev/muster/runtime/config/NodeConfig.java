@@ -1,6 +1,5 @@
 package dev.muster.runtime.config;
 
-import dev.muster.membership.pekko.TicklessScheduler;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
@@ -16,6 +15,7 @@ import dev.muster.membership.connection.ReconnectMailbox;
 import dev.muster.membership.downing.DirectConnections;
 import dev.muster.membership.formation.ContactSourceReader;
 import dev.muster.membership.pekko.ClusterPace;
+import dev.muster.membership.pekko.TicklessScheduler;
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
 import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.persistence.sqlite.JournalFiles;
@@ -357,7 +357,7 @@ public final class NodeConfig {
         values.put("pekko.remote.artery.advanced.inbound-lanes", 1);
         values.put("pekko.scheduler.implementation", TicklessScheduler.class.getName());
         // Nothing subscribes to the shard allocations, so this timer would only wake an idle node.
-        values.put("pekko.cluster.sharding.distributed-data.notify-subscribers-interval", "1 min");
+        values.put("pekko.cluster.sharding.distributed-data.notify-subscribers-interval", "60 s");
         values.put("pekko.logging-filter", "org.apache.pekko.event.slf4j.Slf4jLoggingFilter");
         values.put("pekko.loglevel", "INFO");
         // Each of these features loads JDK classes that cost about a tenth of the startup time. Applications that need
