@@ -26,7 +26,6 @@ import dev.muster.benchmarks.measure.BenchRun;
 import dev.muster.benchmarks.measure.ResultSheet;
 import dev.muster.benchmarks.membership.IdleCostBenchmark;
 import dev.muster.benchmarks.membership.IdleNodeBenchmark;
-import dev.muster.benchmarks.membership.LeaseCostBenchmark;
 import dev.muster.benchmarks.memory.MemoryBenchmark;
 import dev.muster.benchmarks.micro.JmhRunner;
 import dev.muster.benchmarks.observation.ObservationBenchmark;
@@ -102,7 +101,6 @@ public final class Bench {
                     IdleNodeBenchmark::run),
             new Case(
                     "many-nodes", "up to 100 nodes that form a cluster, idle, fail and scale", ManyNodesBenchmark::run),
-            new Case("leases", "CPU time of the lease protocol with up to 1,000 members", LeaseCostBenchmark::run),
             new Case(
                     "pages",
                     "CPU cost of the console, and /ready latency with half-sent requests",
