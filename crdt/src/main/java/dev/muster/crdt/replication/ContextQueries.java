@@ -26,6 +26,9 @@ final class ContextQueries {
     /** Once this many shards have been queried in a tick, no further neighbor is queried. */
     private static final int MAX_SHARDS_PER_TICK = 256;
 
+    /** With many neighbors, the interval doubles with each query until the neighbor answers. */
+    private static final int MAX_INTERVAL_DOUBLINGS = 4;
+
     /** The IDs below this one belong to the challenges of {@link DurableKeyWriter}. */
     static final long MIN_QUERY_ID = Long.MIN_VALUE / 2;
 
@@ -64,7 +67,10 @@ final class ContextQueries {
                 outgoing.add(
                         new AddressedMessage(neighbor.node, new BatchQuery(neighbor.reports.startRound(), shards)));
                 queriedShards += shards.size();
-                neighbor.nextQueryNanos = nowNanos + intervalNanos;
+                int doublings = CrdtAntiEntropy.isFewEnough(neighbors.size())
+                        ? 0
+                        : Math.min(++neighbor.unansweredQueries, MAX_INTERVAL_DOUBLINGS);
+                neighbor.nextQueryNanos = nowNanos + (intervalNanos << doublings);
                 neighbor.reports.shardsToQuery.clear();
             }
         }
@@ -102,6 +108,10 @@ final class ContextQueries {
     }
 
     void onBatchReply(long nowNanos, Neighbor from, BatchReply batch) {
+        if (from.unansweredQueries > 0 && from.nextQueryNanos - nowNanos > intervalNanos) {
+            from.nextQueryNanos = nowNanos + intervalNanos;
+        }
+        from.unansweredQueries = 0;
         batch.replies().stream().filter(ContextQueries::isOwn).forEach(reply -> record(nowNanos, from, reply));
     }
 

@@ -23,6 +23,8 @@ final class Neighbor {
     /** The earliest time for the next context queries. */
     long nextQueryNanos;
 
+    int unansweredQueries;
+
     /** When the next summary is due. */
     long nextSummaryNanos;
 

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The actor ticks once per flush interval while it has work. After two digest intervals without any, it rests and
  * ticks only often enough for summaries and garbage collection. A local write, a request, a membership event or any
- * message other than a routine summary ends the rest at once.
+ * message other than a routine summary ends the rest at once. With many members, only data and requests do.
  */
 public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Command> implements LogTask.Handler {
     /** The actor's name under the system guardian. */
@@ -317,8 +317,17 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         }
     }
 
+    /** In a large cluster, some member is nearly always joining or comparing its data, which must not keep all awake. */
+    private boolean hasManyMembers() {
+        return !CrdtAntiEntropy.isFewEnough(knownMembers.current().size() - 1);
+    }
+
     private void recordWorkUnlessRoutine(ReplicationMessage message) {
-        if (!(message instanceof ReplicationMessage.Summary summary && summary.isInSync())) {
+        boolean isComparison = message instanceof ReplicationMessage.Summary
+                || message instanceof ReplicationMessage.BatchQuery
+                || message instanceof ReplicationMessage.BatchReply;
+        if (!(message instanceof ReplicationMessage.Summary summary && summary.isInSync())
+                && !(isComparison && hasManyMembers())) {
             recordWork();
         }
     }
@@ -459,7 +468,9 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private Behavior<Command> onMembershipEvent(MembershipEvent event) {
-        recordWork();
+        if (!hasManyMembers()) {
+            recordWork();
+        }
         knownMembers = knownMembers.updatedWith(event);
         replicator.onMembersChanged(System.nanoTime(), dependencies.roles.capabilitiesOf(knownMembers.current()));
         replicator.onMembershipEvent(System.nanoTime(), event);

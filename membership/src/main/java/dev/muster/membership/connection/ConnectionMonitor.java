@@ -168,7 +168,10 @@ public final class ConnectionMonitor implements Extension {
         }
         overload.onTick(System.nanoTime(), ConnectionProgress.TICK);
         List<PeerConnections> peers = new ArrayList<>(peersByUid.values());
-        peers.sort(Comparator.comparingLong(peer -> peer.pace.lastRequestTick()));
+        // The connections that the most messages wait for get the first permits.
+        peers.forEach(PeerConnections::countUnacknowledged);
+        peers.sort(Comparator.<PeerConnections>comparingInt(peer -> -peer.unacknowledged)
+                .thenComparingLong(peer -> peer.pace.lastRequestTick()));
         List<PeerConnections> checked = peers.stream().filter(this::isChecked).toList();
         budget.startTick(checked.stream().filter(PeerConnections::isLate).count(), checked.size());
         if (budget.isSlow()) {

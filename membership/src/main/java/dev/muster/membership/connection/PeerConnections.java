@@ -20,6 +20,9 @@ final class PeerConnections {
     final AtomicBoolean wasHeard = new AtomicBoolean();
     /** Confined to the monitor's tick. */
     final RequestPace pace;
+
+    /** The messages that awaited an acknowledgment when the monitor's tick began. Confined to that tick. */
+    int unacknowledged;
     /** The control connection at the monitor's last tick. Confined to that tick. */
     @Nullable
     Object lastControlConnection;
@@ -68,6 +71,11 @@ final class PeerConnections {
     }
 
     /** Confined to the monitor's tick. */
+    void countUnacknowledged() {
+        unacknowledged =
+                control.sent.get() - control.acknowledged.get() + messages.sent.get() - messages.acknowledged.get();
+    }
+
     boolean isLate() {
         return control.progress.isLate() || messages.progress.isLate();
     }

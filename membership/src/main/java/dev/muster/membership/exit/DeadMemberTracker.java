@@ -32,6 +32,9 @@ public final class DeadMemberTracker {
     /** Each proven death adds to the budget, so that a dead majority is found while the lease lasts. */
     private static final int PROBES_PER_DEATH = 3;
 
+    /** Each open port doubles the wait for the next budget, because the silent members are only slow. */
+    private static final int MAX_REFILL_DOUBLINGS = 4;
+
     private final long intervalNanos;
     private final SortedSet<NodeId> requestedProbes = new TreeSet<>();
     private final SortedMap<NodeId, ProbeResult> lastProbes = new TreeMap<>();
@@ -47,6 +50,7 @@ public final class DeadMemberTracker {
 
     private @Nullable Long lastRefillNanos;
     private int remainingProbes;
+    private int refillDoublings;
 
     private record ProbeResult(long completedNanos, PortStatus portStatus) {}
 
@@ -76,7 +80,7 @@ public final class DeadMemberTracker {
         requestedProbes.clear();
         if (hasBudget && !started.isEmpty()) {
             Long refillNanos = lastRefillNanos;
-            if (refillNanos == null || nowNanos - refillNanos >= intervalNanos) {
+            if (refillNanos == null || nowNanos - refillNanos >= intervalNanos << refillDoublings) {
                 lastRefillNanos = nowNanos;
                 remainingProbes = PROBES_PER_INTERVAL;
             }
@@ -96,6 +100,9 @@ public final class DeadMemberTracker {
         probesInFlight.remove(node);
         boolean wasDead = isDead(node);
         lastProbes.put(node, new ProbeResult(nowNanos, portStatus));
+        refillDoublings = portStatus == PortStatus.OPEN && lastRefillNanos != null
+                ? Math.min(refillDoublings + 1, MAX_REFILL_DOUBLINGS)
+                : 0;
         remainingProbes += !wasDead && isDead(node) ? PROBES_PER_DEATH : 0;
     }
 
@@ -105,6 +112,7 @@ public final class DeadMemberTracker {
      */
     public void onConnectionClosed(long nowNanos, NodeId node) {
         connectionClosedNanos.put(node, nowNanos);
+        refillDoublings = 0;
     }
 
     /** Returns the members whose connection closed recently enough for fast probing, and forgets the others. */

@@ -33,6 +33,8 @@ final class AdmissionCheck {
 
     private static final long QUERY_INTERVAL_NANOS = Duration.ofMillis(200).toNanos();
 
+    private static final int QUERIES_PER_INTERVAL = 4;
+
     private final NodeId self;
     private final FormationView view;
     private final NavigableSet<NodeId> exitedMembers = new TreeSet<>();
@@ -50,8 +52,8 @@ final class AdmissionCheck {
     /** The predecessor that each member has named in its latest reply, if any. */
     private final Map<NodeId, NodeId> predecessors = new TreeMap<>();
 
+    private final Map<NodeId, Long> nextQueryNanos = new HashMap<>();
     private long admittingClusterId;
-    private long nextQueryNanos;
 
     AdmissionCheck(FormationContext context, FormationView view) {
         Duration maxLease = context.maxLeaseDuration();
@@ -60,7 +62,6 @@ final class AdmissionCheck {
         this.maxRoundTripNanos = maxLease == null ? Long.MAX_VALUE : maxLease.toNanos() * 3 / 4;
         this.mustReachAll = !context.disables(FormationRule.REACH_ALL);
         this.awaitsPredecessors = context.isLeaseEnforced() && !context.disables(FormationRule.AWAIT_PREDECESSOR);
-        this.nextQueryNanos = context.startNanos();
     }
 
     // The joiner's side
@@ -80,9 +81,12 @@ final class AdmissionCheck {
             return true;
         }
         admittingClusterId = 0; // Another node can take the address while this one waits.
-        if (nowNanos - nextQueryNanos >= 0) {
-            nextQueryNanos = nowNanos + QUERY_INTERVAL_NANOS;
-            for (NodeId member : members) {
+        nextQueryNanos.keySet().retainAll(liveMembers);
+        // Every member is asked at once, but repetitions share a budget.
+        long intervalNanos = QUERY_INTERVAL_NANOS * (1 + (members.size() - 1) / QUERIES_PER_INTERVAL);
+        for (NodeId member : members) {
+            if (nowNanos - nextQueryNanos.getOrDefault(member, nowNanos) >= 0) {
+                nextQueryNanos.put(member, nowNanos + intervalNanos);
                 for (NodeId exited : exitedPredecessors) {
                     outputs.add(new FormationOutput.Send(member, new FormationMessage.ExitProof(clusterId, exited)));
                 }
@@ -126,7 +130,7 @@ final class AdmissionCheck {
 
     void onPredecessorExited(long nowNanos, NodeId node) {
         if (exitedPredecessors.add(node)) {
-            nextQueryNanos = nowNanos;
+            nextQueryNanos.clear();
         }
     }
 

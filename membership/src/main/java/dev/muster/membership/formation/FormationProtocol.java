@@ -39,6 +39,9 @@ import java.util.random.RandomGenerator;
  */
 @Pure
 public final class FormationProtocol {
+    /** Each member that is asked compares the whole configuration, which is costly, and only the first reply counts. */
+    private static final int MAX_ASKED_TO_JOIN = 2;
+
     private static final long IDLE_TICK_NANOS = 3_600_000_000_000L;
 
     private final FormationContext context;
@@ -358,7 +361,14 @@ public final class FormationProtocol {
                 && target.isConfirmed()
                 && target.joinNodes().stream().anyMatch(node -> view.advertises(node, AdvertisedState::isMember));
         if (admissionCheck.checkOrAsk(nowNanos, clusterId, outputs) && !isRequested) {
-            requestJoin(new TargetCluster(clusterId, view.joinNodesOf(clusterId), true), outputs);
+            requestJoin(
+                    new TargetCluster(
+                            clusterId,
+                            view.joinNodesOf(clusterId).stream()
+                                    .limit(MAX_ASKED_TO_JOIN)
+                                    .toList(),
+                            true),
+                    outputs);
         }
     }
 

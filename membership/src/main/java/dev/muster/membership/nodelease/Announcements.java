@@ -12,7 +12,7 @@ import java.util.TreeSet;
  * others get a direct renewal, which is repeated at growing intervals. Not thread safe.
  */
 final class Announcements {
-    private static final int MAX_BACKOFF_INTERVALS = 4;
+    private static final int MAX_BACKOFF_INTERVALS = 6;
 
     private final long intervalNanos;
     private final SortedSet<NodeId> informed = new TreeSet<>();
@@ -50,7 +50,7 @@ final class Announcements {
         for (NodeId member : Split.without(members, informed)) {
             Retry retry = retries.get(member);
             if (retry == null || nowNanos - retry.dueNanos() >= 0) {
-                int intervals = retry == null ? 1 : Math.min(2 * retry.intervals(), MAX_BACKOFF_INTERVALS);
+                int intervals = retry == null ? 2 : Math.min(2 * retry.intervals(), MAX_BACKOFF_INTERVALS);
                 retries.put(member, new Retry(nowNanos + intervals * intervalNanos, intervals));
                 recipients.add(member);
             }

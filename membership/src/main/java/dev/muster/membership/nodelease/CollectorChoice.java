@@ -37,6 +37,10 @@ final class CollectorChoice {
     private final SortedMap<NodeId, Long> lastPollNanos = new TreeMap<>();
     private @Nullable NodeId current;
     private int attempts;
+
+    /** How late polls have recently been. A candidate gets that much longer, because the slowness is probably shared. */
+    private long jitterNanos;
+
     private long nextAttemptNanos;
 
     /** Polls that bring no quorum postpone the next attempt only until this time. */
@@ -50,15 +54,21 @@ final class CollectorChoice {
 
     /** Notes a poll, and returns whether this node's ballot should request a lease. */
     boolean onPoll(long nowNanos, NodeId from, Comparator<NodeId> ranking) {
-        lastPollNanos.put(from, nowNanos);
-        lastPollNanos.values().removeIf(pollNanos -> nowNanos - pollNanos > 2 * intervalNanos);
+        Long previousNanos = lastPollNanos.put(from, nowNanos);
+        if (previousNanos != null && (from.equals(current) || solicited.contains(from))) {
+            long lateNanos = Math.min(nowNanos - previousNanos - intervalNanos, 2 * intervalNanos);
+            jitterNanos = Math.max(lateNanos, jitterNanos - jitterNanos / 8);
+        }
+        lastPollNanos.values().removeIf(pollNanos -> nowNanos - pollNanos > 2 * intervalNanos + jitterNanos);
         boolean isWanted = from.equals(current)
                 || solicited.contains(from)
                 || from.equals(Collections.min(lastPollNanos.keySet(), ranking));
         if (isWanted) {
             nextAttemptNanos = nowNanos
                     + Math.min(
-                            attempts < QUICK_ATTEMPTS ? intervalNanos * 3 / 2 : SLOW_INTERVALS * intervalNanos,
+                            attempts < QUICK_ATTEMPTS
+                                    ? intervalNanos * 3 / 2 + jitterNanos
+                                    : SLOW_INTERVALS * intervalNanos,
                             latestAttemptNanos - nowNanos);
         }
         return isWanted;
@@ -72,8 +82,8 @@ final class CollectorChoice {
         tried.clear();
         solicited.clear();
         attempts = 0;
-        nextAttemptNanos = nowNanos + intervalNanos * 3 / 2;
-        latestAttemptNanos = nowNanos + 3 * intervalNanos;
+        nextAttemptNanos = nowNanos + intervalNanos * 3 / 2 + jitterNanos;
+        latestAttemptNanos = nowNanos + 3 * intervalNanos + jitterNanos;
     }
 
     /** Returns the candidate to ask next, if the certificates have stopped or the current collector is about to go. */
@@ -98,8 +108,10 @@ final class CollectorChoice {
                 solicited.removeLast();
             }
             attempts++;
-            nextAttemptNanos =
-                    nowNanos + (attempts < QUICK_ATTEMPTS ? intervalNanos * 2 / 5 : SLOW_INTERVALS * intervalNanos);
+            nextAttemptNanos = nowNanos
+                    + (attempts < QUICK_ATTEMPTS
+                            ? intervalNanos * 2 / 5 + jitterNanos
+                            : SLOW_INTERVALS * intervalNanos);
             latestAttemptNanos = nowNanos + (attempts < QUICK_ATTEMPTS ? 3 : PATIENT_INTERVALS) * intervalNanos;
         });
         return next;

@@ -116,7 +116,10 @@ final class PollCollector {
             LeaseOutputs outputs) {
         SortedSet<NodeId> waiting = countBallots(isQuorum);
         long earlyNanos = hasNewcomer ? intervalNanos * 3 / 5 : 0;
-        if (!requests.isEmpty() && nowNanos + earlyNanos - nextPollNanos >= 0) {
+        // Polling faster than a quorum answers would only lengthen the queues in which the ballots wait.
+        boolean isAwaitingQuorum = !rounds.isEmpty() && !rounds.getFirst().hasQuorum;
+        long dueNanos = nextPollNanos + (isAwaitingQuorum ? intervalNanos : -earlyNanos);
+        if (!requests.isEmpty() && nowNanos - dueNanos >= 0) {
             startRound(nowNanos, members);
             sendPolls(roster, recordRevision, outputs);
             discardCertifiedRounds();
@@ -125,13 +128,13 @@ final class PollCollector {
         }
     }
 
-    /** Returns the requesters of the rounds that have just reached a quorum, if they are new or it has just missed a poll. */
+    /** Returns the newcomers of the rounds that have just reached a quorum. */
     private SortedSet<NodeId> countBallots(Predicate<SortedSet<NodeId>> isQuorum) {
         SortedSet<NodeId> waiting = new TreeSet<>();
         for (Round round : rounds) {
             if (round.hasUncountedBallots && !round.hasQuorum && isQuorum.test(round.voters)) {
                 round.hasQuorum = true;
-                waiting.addAll(round.number == roundNumber - 1 ? round.requests.keySet() : round.newcomers);
+                waiting.addAll(round.newcomers);
             }
             round.hasUncountedBallots = false;
         }
@@ -148,7 +151,7 @@ final class PollCollector {
             lastListedNanos.put(requester, nowNanos);
         }
         // Members forget the roster of a collector that has been idle.
-        boolean hasBeenIdle = nowNanos - nextPollNanos > intervalNanos;
+        boolean hasBeenIdle = nowNanos - nextPollNanos > INTERVALS_UNTIL_NEWCOMER * intervalNanos;
         List<NodeId> nextRoster = List.copyOf(members);
         if (hasBeenIdle || !nextRoster.equals(roster)) {
             roster = nextRoster;

@@ -88,16 +88,17 @@ final class ClusterViewBuilder {
                 .anyMatch(node -> seen.contains(node) != previous.contains(node));
     }
 
-    void apply(SwimOutput output) {
+    /** Returns whether the view has changed. A member's new metadata, for example, does not change it. */
+    boolean apply(SwimOutput output) {
         if (output instanceof SwimOutput.MemberChanged changed) {
-            if (changed.after().status().isFinal()) {
-                statuses.remove(changed.after().node());
-            } else {
-                statuses.put(changed.after().node(), changed.after().status());
-            }
+            Status status = changed.after().status();
+            NodeId node = changed.after().node();
+            return status.isFinal() ? statuses.remove(node) != null : statuses.put(node, status) != status;
         } else if (output instanceof SwimOutput.IsolationChanged changed) {
             isolation = changed.isolation();
+            return true;
         }
+        return false;
     }
 
     /** Returns whether {@code node} advertises that a proxy or firewall is in front of its port. */

@@ -15,6 +15,7 @@ import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.swim.SwimOutput;
+import dev.muster.membership.threads.OverloadDetector;
 import dev.muster.membership.wire.ControlFrame;
 import dev.muster.membership.wire.ControlTransport;
 import java.time.Duration;
@@ -190,8 +191,11 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         }
         wasUnconfirmed = !wasUnconfirmed;
         if (wasUnconfirmed) {
-            log().warn("Locks and leaders on this node are suspended until a member can read the cluster record. "
-                    + "Check that the store is reachable.");
+            log().warn(
+                            "Locks and leaders on this node are suspended until a member can read the cluster record. {}.",
+                            isOverloaded()
+                                    ? "The likely cause is that " + OverloadDetector.EXPLANATION
+                                    : "Check that the store is reachable");
         } else {
             log().info("The cluster record is confirmed, so locks and leaders resume");
         }
@@ -222,8 +226,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     }
 
     private Behavior<Command> onSwimOutput(SwimOutput output) {
-        viewBuilder.apply(output);
-        return perform(downing.onViewChanged(nowNanos(), viewBuilder.build()));
+        return viewBuilder.apply(output) ? perform(downing.onViewChanged(nowNanos(), viewBuilder.build())) : this;
     }
 
     /**
@@ -270,6 +273,12 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
 
     @Override
     public void onLeaseLost(DowningOutput.LeaseLost output) {
+        if (isOverloaded()) {
+            log().warn(
+                            "This node lost its lease and has stopped serving. The likely cause is that {}.",
+                            OverloadDetector.EXPLANATION);
+            return;
+        }
         if (output.missingGrantors().isEmpty()) {
             log().warn("This node lost its lease and has stopped serving until the cluster record in the store is "
                     + "confirmed. Check that the store is reachable, and whether this node was paused.");
@@ -277,7 +286,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
         }
         log().warn(
                         "This node lost its lease and has stopped serving because the members {} did not "
-                                + "grant a renewal in time. Check those members, the network, and whether this node was paused.",
+                                + "grant a renewal in time. Check those members for overload, the network, and whether this node was paused.",
                         output.missingGrantors());
     }
 
@@ -425,6 +434,10 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
             throw new AssertionError("no store is attached for the cluster record");
         }
         return recordStore;
+    }
+
+    private boolean isOverloaded() {
+        return OverloadDetector.of(getContext().getSystem()).isOverloaded(nowNanos());
     }
 
     private Logger log() {

@@ -104,6 +104,7 @@ final class LocalMember {
         }
         if (tryRaiseIncarnation(nowNanos, suspicion)) {
             state.increment(SwimCounter.REFUTATIONS);
+            state.lastStatusChangeNanos = nowNanos;
             state.worsenHealth(1);
         }
     }

@@ -370,6 +370,9 @@ final class MemberStateUpdater {
     /** Stores a member's new state, updates its suspicion timer, gossips the change and emits an output. */
     private void applyTransition(long nowNanos, MemberState before, MemberState after) {
         state.lastChangeNanos = nowNanos;
+        if (before.status() != Status.ALIVE || after.status() != Status.ALIVE) {
+            state.lastStatusChangeNanos = nowNanos;
+        }
         if (after.status().isFinal()) {
             suspicions.cancel(after.node());
             state.table.remove(after.node());

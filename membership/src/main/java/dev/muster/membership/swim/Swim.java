@@ -53,6 +53,8 @@ public final class Swim {
      */
     static final long MAX_INCARNATION = 1L << 61;
 
+    private static final int MAX_MEMBERS_FOR_EAGER_GOSSIP = 8;
+
     private final SwimState state;
     private final MemberStateUpdater updater;
     private final Prober prober;
@@ -61,6 +63,7 @@ public final class Swim {
     private final PacketHandler packetHandler;
     private Isolation isolation = Isolation.CONNECTED;
     private long nextGossipNanos;
+    private long lastGossipNanos;
     private long nextTickNanos;
     private long lastInputNanos;
     private long lastLateTickPenaltyNanos;
@@ -94,6 +97,7 @@ public final class Swim {
         this.antiEntropy = new AntiEntropyExchanger(state, nowNanos);
         this.packetHandler = new PacketHandler(state, updater, prober, antiEntropy, locator);
         this.nextGossipNanos = nowNanos;
+        this.lastGossipNanos = nowNanos - state.protocolPeriodNanos;
         this.lastInputNanos = nowNanos;
         this.lastLateTickPenaltyNanos = nowNanos - state.protocolPeriodNanos;
         this.nextTickNanos = computeNextTickNanos(nowNanos);
@@ -326,6 +330,10 @@ public final class Swim {
             return;
         }
         nextGossipNanos = nowNanos + state.settings.gossip().interval().toNanos();
+        if (mayGossipWait(nowNanos)) {
+            return;
+        }
+        lastGossipNanos = nowNanos;
         long gossipToUnreachableNanos =
                 state.settings.exchange().gossipToUnreachable().toNanos();
         List<MemberState> recipients = state.pickRandomMembers(
@@ -334,6 +342,17 @@ public final class Swim {
                         || nowNanos - state.getOrCreatePeer(memberState.node()).unreachableSinceNanos
                                 < gossipToUnreachableNanos);
         recipients.forEach(recipient -> state.send(recipient.node(), new SwimMessage.Gossip()));
+    }
+
+    /**
+     * In a large cluster, news of joiners and metadata gets one round per protocol period, so that the changes of many
+     * nodes share packets. Only a change of status races against a timeout.
+     */
+    private boolean mayGossipWait(long nowNanos) {
+        Long changeNanos = state.lastStatusChangeNanos;
+        return state.table.size() > MAX_MEMBERS_FOR_EAGER_GOSSIP
+                && (changeNanos == null || nowNanos - changeNanos > state.minSuspicionTimeoutNanos())
+                && nowNanos - lastGossipNanos < state.protocolPeriodNanos;
     }
 
     /**

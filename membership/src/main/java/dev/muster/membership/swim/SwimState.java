@@ -55,6 +55,10 @@ final class SwimState {
     /** The time at which any member state last changed. */
     long lastChangeNanos;
 
+    /** When a member last changed its status or this node refuted a suspicion, if that has happened. */
+    @Nullable
+    Long lastStatusChangeNanos;
+
     SwimState(MemberState self, SwimSettings settings, Set<SwimRule> rules, RandomGenerator random, long nowNanos) {
         this.self = self;
         this.settings = settings;

@@ -21,14 +21,18 @@ import java.util.concurrent.locks.LockSupport;
  * carries the frame all the way. A task starts a worker only while fewer than {@code eagerWorkers} are running, and a
  * worker ends as soon as the queue is empty.
  *
- * <p>A task can still be slow or block, for example in an application's serializer. A monitor therefore adds a worker
- * whenever a task has waited for a whole check interval. The monitor runs only while there are tasks, so an idle
- * executor wakes no thread.
+ * <p>A task can still be slow or block, for example in an application's serializer. A new task therefore adds a worker,
+ * up to one for each processor, if another has waited for a whole check interval. A monitor adds the rest, also when
+ * no further task arrives. It checks rarely, because waking it for every frame would cost more than the frame, and it
+ * ends when there are no tasks.
  *
  * <p>The queue needs no bound of its own, because an actor or a stream has at most one task in it. Thread safe.
  */
 public final class CoalescingExecutor extends AbstractExecutorService {
+    private static final int CHECKS_PER_MONITOR_INTERVAL = 50;
+
     private final ExecutorService pool;
+    private final int busyWorkers;
     private final int eagerWorkers;
     private final int maxWorkers;
     private final long checkIntervalNanos;
@@ -37,6 +41,11 @@ public final class CoalescingExecutor extends AbstractExecutorService {
     private final AtomicLong startedTasks = new AtomicLong();
     private final AtomicInteger workers = new AtomicInteger();
     private final AtomicBoolean isMonitoring = new AtomicBoolean();
+
+    /** The time of the latest check, and the tasks that were submitted by then. A race only repeats a check. */
+    private volatile long checkedNanos = System.nanoTime();
+
+    private volatile long submittedAtCheck;
 
     /**
      * Creates an executor that owns {@code pool}.
@@ -47,6 +56,7 @@ public final class CoalescingExecutor extends AbstractExecutorService {
         this.pool = pool;
         this.eagerWorkers = eagerWorkers;
         this.maxWorkers = maxWorkers;
+        this.busyWorkers = Math.min(maxWorkers, Runtime.getRuntime().availableProcessors());
         this.checkIntervalNanos = checkInterval.toNanos();
     }
 
@@ -59,6 +69,7 @@ public final class CoalescingExecutor extends AbstractExecutorService {
         queue.add(task);
         try {
             if (!tryStartWorker(eagerWorkers)) {
+                addWorkerIfTasksWait();
                 startMonitor();
             }
         } catch (RejectedExecutionException stopped) {
@@ -106,6 +117,18 @@ public final class CoalescingExecutor extends AbstractExecutorService {
         Thread.interrupted(); // An interrupt flag would close the socket that the next task writes to.
     }
 
+    private void addWorkerIfTasksWait() {
+        long nowNanos = System.nanoTime();
+        if (nowNanos - checkedNanos >= checkIntervalNanos) {
+            boolean hasWaitingTask = startedTasks.get() < submittedAtCheck;
+            checkedNanos = nowNanos;
+            submittedAtCheck = submittedTasks.get();
+            if (hasWaitingTask) {
+                tryStartWorker(busyWorkers);
+            }
+        }
+    }
+
     private void startMonitor() {
         if (!isMonitoring.get() && isMonitoring.compareAndSet(false, true)) {
             pool.execute(this::monitor);
@@ -117,14 +140,14 @@ public final class CoalescingExecutor extends AbstractExecutorService {
             long submittedBefore;
             do {
                 submittedBefore = submittedTasks.get();
-                LockSupport.parkNanos(checkIntervalNanos);
+                LockSupport.parkNanos(CHECKS_PER_MONITOR_INTERVAL * checkIntervalNanos);
                 if (pool.isShutdown()) {
                     return;
                 }
                 if (startedTasks.get() < submittedBefore) {
                     addWorker();
                 }
-            } while (submittedTasks.get() != submittedBefore && workers.get() > 0);
+            } while (submittedTasks.get() != submittedBefore);
             isMonitoring.set(false);
         } while (!queue.isEmpty() && isMonitoring.compareAndSet(false, true));
     }
