@@ -19,8 +19,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.PriorityQueue;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -37,14 +37,14 @@ final class LeaseTrafficRun {
     static final long SECOND = 1_000 * DowningWorld.MILLISECOND;
     private static final LeaseCodec CODEC = new LeaseCodec("simulation");
 
-    final SortedMap<NodeId, Node> running = new TreeMap<>();
+    final NavigableMap<NodeId, Node> running = new TreeMap<>();
     long latencyNanos = DowningWorld.MILLISECOND;
     BiPredicate<NodeId, NodeId> isCut = (from, to) -> false;
 
     private final SplittableRandom random;
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::dueNanos).thenComparingLong(Event::sequence));
-    private final SortedMap<NodeId, Voter> members = new TreeMap<>();
+    private final NavigableMap<NodeId, Voter> members = new TreeMap<>();
     private final SortedSet<Accusation> accusations = new TreeSet<>();
     private ClusterRecord record;
     private Picture picture = Picture.EMPTY;
