@@ -46,6 +46,7 @@ final class CrdtAntiEntropy {
 
     private final Keyspace keyspace;
     private final JoinTracker join;
+    private final CrdtGarbageCollector garbageCollector;
     private final MemberAgreement agreement;
     private final ShardFetches fetches;
     private final DigestChecks digests;
@@ -60,6 +61,7 @@ final class CrdtAntiEntropy {
             Keyspace keyspace,
             MemberAgreement agreement,
             JoinTracker join,
+            CrdtGarbageCollector garbageCollector,
             ShardFetches fetches,
             DigestChecks digests,
             CrdtSettings settings,
@@ -67,6 +69,7 @@ final class CrdtAntiEntropy {
         this.keyspace = keyspace;
         this.agreement = agreement;
         this.join = join;
+        this.garbageCollector = garbageCollector;
         this.fetches = fetches;
         this.digests = digests;
         this.random = random;
@@ -85,7 +88,7 @@ final class CrdtAntiEntropy {
     }
 
     /**
-     * Schedules the summaries that restore the agreement. Others wait for a node that is joining and for the first
+     * Schedules the summaries that restore the agreement. Others wait for a node that has not caught up and for the first
      * member, so these two never delay theirs.
      *
      * @param mayLackData whether the change can have left this node or the neighbor without some of the other's data
@@ -112,7 +115,7 @@ final class CrdtAntiEntropy {
     }
 
     private boolean isAwaited() {
-        return !join.hasJoined() || agreement.isFirstMember();
+        return !join.hasJoined() || garbageCollector.settledReplicas() == null || agreement.isFirstMember();
     }
 
     /**

@@ -100,7 +100,8 @@ public final class Replicator {
         this.queries = new ContextQueries(keyspace, join, limits, retransmitNanos);
         this.fetches = new ShardFetches(keyspace, neighbors, limits, retransmitNanos);
         this.digests = new DigestChecks(keyspace, agreement, limits, retransmitNanos);
-        this.antiEntropy = new CrdtAntiEntropy(keyspace, agreement, join, fetches, digests, settings, random);
+        this.antiEntropy =
+                new CrdtAntiEntropy(keyspace, agreement, join, garbageCollector, fetches, digests, settings, random);
         this.quorumRequests = new QuorumRequests(keyspace, fetches, retransmitNanos);
         this.sessionCatchUps = new SessionCatchUps(keyspace, fetches, garbageCollector, retransmitNanos);
     }

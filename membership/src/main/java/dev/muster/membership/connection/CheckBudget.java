@@ -7,7 +7,7 @@ import dev.muster.membership.wire.Pure;
  * {@linkplain ConnectionProgress#TICK tick}.
  *
  * <p>If most peers are late, the cause is probably this node, and checking its connections would slow it further. It then
- * gives each connection four times as many ticks, and has a quarter of the budget. This follows the local health of
+ * gives each message connection four times as many ticks, and has a quarter of the budget. This follows the local health of
  * Lifeguard (Dadgar, Phillips and Currey, 2018), but needs no counter, because all peers are observed at once. The node
  * never stops replacing, because a firewall can also drop all its connections together.
  *

@@ -169,8 +169,7 @@ public final class ConnectionMonitor implements Extension {
         overload.onTick(System.nanoTime(), ConnectionProgress.TICK);
         List<PeerConnections> peers = new ArrayList<>(peersByUid.values());
         // The connections that the most messages wait for get the first permits.
-        peers.forEach(PeerConnections::countUnacknowledged);
-        peers.sort(Comparator.<PeerConnections>comparingInt(peer -> -peer.unacknowledged)
+        peers.sort(Comparator.<PeerConnections>comparingInt(peer -> -peer.waitingMessages())
                 .thenComparingLong(peer -> peer.pace.lastRequestTick()));
         List<PeerConnections> checked = peers.stream().filter(this::isChecked).toList();
         budget.startTick(checked.stream().filter(PeerConnections::isLate).count(), checked.size());

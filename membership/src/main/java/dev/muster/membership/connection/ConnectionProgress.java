@@ -71,6 +71,7 @@ public final class ConnectionProgress {
     private int largestNumber;
 
     private boolean isLate;
+    private int waitingMessages;
     private boolean isConnecting;
     /** The acknowledgment of this number shows that the latest attempt to connect has succeeded. */
     private int sentWhenConnecting;
@@ -91,6 +92,11 @@ public final class ConnectionProgress {
         requests = Math.min(requests, 1);
     }
 
+    /** Returns how many messages awaited an acknowledgment at the latest tick. */
+    public int waitingMessages() {
+        return waitingMessages;
+    }
+
     /** Returns whether an acknowledgment is overdue, so that the connection has been or should be checked. */
     public boolean isLate() {
         return isLate;
@@ -108,6 +114,7 @@ public final class ConnectionProgress {
     public Action tick(int sent, int latestAcknowledged, int maxBytes, boolean areNodesReady, CheckBudget budget) {
         wereNodesReady |= areNodesReady;
         Action action = decide(sent, latestAcknowledged, maxBytes, budget);
+        waitingMessages = sent - settled;
         wereNodesReady &= action == Action.NONE && requests > 0;
         assert requests <= stalledTicks : requests + " requests in " + stalledTicks + " ticks";
         assert action == Action.NONE || action == Action.REPLACE || sent != settled : "a request after " + settled;
@@ -167,7 +174,8 @@ public final class ConnectionProgress {
             restartWait(sent);
             return Action.REPLACE;
         }
-        if (budget.isSlow() && stalledTicks % CheckBudget.SLOWDOWN != 0) {
+        // Leases depend on the control connection, and all of them can die together.
+        if (!isControl && budget.isSlow() && stalledTicks % CheckBudget.SLOWDOWN != 0) {
             return Action.NONE;
         }
         if (doesTickCount) {

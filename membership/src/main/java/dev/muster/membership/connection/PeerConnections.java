@@ -21,8 +21,6 @@ final class PeerConnections {
     /** Confined to the monitor's tick. */
     final RequestPace pace;
 
-    /** The messages that awaited an acknowledgment when the monitor's tick began. Confined to that tick. */
-    int unacknowledged;
     /** The control connection at the monitor's last tick. Confined to that tick. */
     @Nullable
     Object lastControlConnection;
@@ -71,9 +69,8 @@ final class PeerConnections {
     }
 
     /** Confined to the monitor's tick. */
-    void countUnacknowledged() {
-        unacknowledged =
-                control.sent.get() - control.acknowledged.get() + messages.sent.get() - messages.acknowledged.get();
+    int waitingMessages() {
+        return control.progress.waitingMessages() + messages.progress.waitingMessages();
     }
 
     boolean isLate() {

@@ -44,7 +44,6 @@ import java.util.TreeSet;
  */
 public final class LeasePolls {
     private static final long UID_MULTIPLIER = 0x9E3779B97F4A7C15L;
-    private static final int INTERVALS_UNTIL_ROSTER_EXPIRES = 12;
 
     private final NodeId self;
     private final PlantedFaults faults;
@@ -176,7 +175,7 @@ public final class LeasePolls {
         participants.add(from);
         lastPolls
                 .values()
-                .removeIf(last -> nowNanos - last.receivedNanos() > INTERVALS_UNTIL_ROSTER_EXPIRES * intervalNanos);
+                .removeIf(last -> nowNanos - last.receivedNanos() > PollCollector.MAX_OPEN_ROUNDS * intervalNanos);
         LastPoll last = lastPolls.get(from);
         if (last != null && poll.number() < last.round()) {
             return;

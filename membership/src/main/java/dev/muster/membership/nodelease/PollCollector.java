@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * sends nothing. Not thread safe.
  */
 final class PollCollector {
-    private static final int MAX_OPEN_ROUNDS = 16;
+    /** Twice the time after which a node without votes downs itself, because late ballots must still prevent that. */
+    static final int MAX_OPEN_ROUNDS = 120;
 
     /** A member is a newcomer if it has not been listed for this many intervals. */
     private static final int INTERVALS_UNTIL_NEWCOMER = 6;

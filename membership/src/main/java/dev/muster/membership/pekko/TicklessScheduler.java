@@ -1,9 +1,16 @@
 package dev.muster.membership.pekko;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.marker.GuardedBy;
 import java.io.Closeable;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -36,11 +43,13 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
     /** The pending tasks that must run when the scheduler closes. */
     private final Set<Once> runOnClose = ConcurrentHashMap.newKeySet();
 
-    private enum State {
-        PENDING,
-        STARTED,
-        CANCELED
-    }
+    /** The pending tasks of each tick, in the order in which they were scheduled. */
+    @GuardedBy("buckets")
+    private final NavigableMap<Long, Bucket> buckets = new TreeMap<>();
+
+    private final long startNanos = System.nanoTime();
+
+    private record Bucket(Set<Once> tasks, Future<?> alarm) {}
 
     /** Pekko calls this constructor by reflection. */
     public TicklessScheduler(Config config, LoggingAdapter log, ThreadFactory threads) {
@@ -118,22 +127,58 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
         }
         Once once = new Once(task, executor);
         if (delayNanos <= 0) {
-            once.state.set(State.STARTED);
+            once.end();
             executor.execute(task);
             return once;
         }
         if (task instanceof Scheduler.TaskRunOnClose) {
             runOnClose.add(once);
         }
-        long roundedNanos = delayNanos + Math.floorMod(-(System.nanoTime() + delayNanos), tickNanos);
         try {
-            once.alarm = timer.schedule(once::dispatch, roundedNanos, TimeUnit.NANOSECONDS);
+            enqueue(once, delayNanos);
         } catch (RejectedExecutionException closed) {
-            if (once.end(State.CANCELED)) { // Otherwise close() has run it.
+            if (once.end() != null) { // Otherwise close() has run it.
                 throw newClosedException();
             }
         }
         return once;
+    }
+
+    private void enqueue(Once once, long delayNanos) {
+        synchronized (buckets) {
+            long elapsedNanos = System.nanoTime() - startNanos;
+            once.tick = (elapsedNanos + delayNanos) / tickNanos + 1;
+            buckets.computeIfAbsent(
+                            once.tick,
+                            tick -> new Bucket(
+                                    new LinkedHashSet<>(),
+                                    timer.schedule(
+                                            () -> dispatchUntil(tick),
+                                            tick * tickNanos - elapsedNanos,
+                                            TimeUnit.NANOSECONDS)))
+                    .tasks()
+                    .add(once);
+        }
+    }
+
+    private void dequeue(Once once) {
+        synchronized (buckets) {
+            Bucket bucket = buckets.get(once.tick);
+            if (bucket != null && bucket.tasks().remove(once) && bucket.tasks().isEmpty()) {
+                buckets.remove(once.tick);
+                bucket.alarm().cancel(false);
+            }
+        }
+    }
+
+    private void dispatchUntil(long tick) {
+        List<Once> due = new ArrayList<>();
+        synchronized (buckets) {
+            Map<Long, Bucket> dueBuckets = buckets.headMap(tick, true);
+            dueBuckets.values().forEach(bucket -> due.addAll(bucket.tasks()));
+            dueBuckets.clear();
+        }
+        due.forEach(Once::dispatch);
     }
 
     /** Pekko's repeating tasks recognize this cause, and end quietly. */
@@ -147,8 +192,9 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
         timer.shutdownNow();
         for (Once once : runOnClose) {
             try {
-                if (once.end(State.STARTED)) {
-                    once.task.run();
+                Runnable task = once.end();
+                if (task != null) {
+                    task.run();
                 }
             } catch (RuntimeException e) {
                 log.error(e, "Failed to run a scheduled task while the scheduler closed");
@@ -157,25 +203,33 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
     }
 
     private final class Once implements Cancellable {
-        private final Runnable task;
+        /** Null once the task has started or was canceled, so that a retained handle does not keep it. */
+        private final AtomicReference<@Nullable Runnable> pending;
+
         private final ExecutionContext executor;
-        private final AtomicReference<State> state = new AtomicReference<>(State.PENDING);
-        private volatile @Nullable Future<?> alarm;
+        private volatile boolean isCanceled;
+
+        /** Guarded by the buckets. */
+        private long tick;
 
         Once(Runnable task, ExecutionContext executor) {
-            this.task = task;
+            this.pending = new AtomicReference<>(task);
             this.executor = executor;
         }
 
-        boolean end(State outcome) {
+        /** Returns the task to the first caller only. */
+        @Nullable
+        Runnable end() {
+            Runnable task = pending.getAndSet(null);
             if (task instanceof Scheduler.TaskRunOnClose) {
                 runOnClose.remove(this);
             }
-            return state.compareAndSet(State.PENDING, outcome);
+            return task;
         }
 
         void dispatch() {
-            if (end(State.STARTED)) {
+            Runnable task = end();
+            if (task != null) {
                 execute(task);
             }
         }
@@ -195,13 +249,12 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
 
         @Override
         public boolean cancel() {
-            if (!end(State.CANCELED)) {
+            Runnable task = end();
+            if (task == null) {
                 return false;
             }
-            Future<?> pending = alarm;
-            if (pending != null) {
-                pending.cancel(false);
-            }
+            isCanceled = true;
+            dequeue(this);
             if (task instanceof SchedulerTask listener) {
                 execute(listener::cancelled);
             }
@@ -210,7 +263,7 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
 
         @Override
         public boolean isCancelled() {
-            return state.get() == State.CANCELED;
+            return isCanceled;
         }
     }
 

@@ -99,7 +99,6 @@ class CheckBudgetTest {
                 .isEqualTo(2);
         assertThat(maxPerTick(peers.stream().map(peer -> peer.replacementTicks).toList(), 1))
                 .isEqualTo(1);
-        assertThat(peers).flatMap(peer -> peer.replacementTicks).allMatch(replaced -> replaced >= 13);
     }
 
     @Test

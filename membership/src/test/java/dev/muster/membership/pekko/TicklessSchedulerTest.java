@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import com.typesafe.config.ConfigFactory;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.Scheduler;
 import org.apache.pekko.event.NoLogging;
@@ -41,6 +44,16 @@ class TicklessSchedulerTest {
                         .getThreadInfo(thread.getId())
                         .getWaitedCount())
                 .isLessThan(10);
+    }
+
+    @Test
+    void tasks_with_equal_delays_run_in_order() {
+        List<Integer> order = new CopyOnWriteArrayList<>();
+
+        IntStream.range(0, 100).forEach(index -> scheduler.scheduleOnce(SHORT, () -> order.add(index), SAME_THREAD));
+        awaitTask(SHORT);
+
+        assertThat(order).hasSize(100).isSorted();
     }
 
     @Test

@@ -77,9 +77,13 @@ final class ConnectionFaultsRun {
     private long pausedNodes;
 
     ConnectionFaultsRun(long seed, TimingProfile profile, Set<ArteryModel.Rule> disabledRules) {
+        this(seed, profile, disabledRules, 3);
+    }
+
+    ConnectionFaultsRun(long seed, TimingProfile profile, Set<ArteryModel.Rule> disabledRules, int minSize) {
         this.profile = profile;
         this.random = new SplittableRandom(seed).split();
-        this.size = random.nextInt(3, 6);
+        this.size = random.nextInt(minSize, minSize + 3);
         this.leaseNanos = profile.downing.lease().toNanos();
         DowningRunPlan plan = new DowningRunPlan(
                 size,
@@ -169,6 +173,17 @@ final class ConnectionFaultsRun {
             runFor(STEP_NANOS);
         }
         awaitRecovery();
+    }
+
+    void killAllConnectionsOfOneNodeTwice() {
+        SimulatedDowningNode node = randomNode();
+        List<OutboundStream> own = artery.streams().stream()
+                .filter(stream -> touches(stream, node))
+                .toList();
+        own.forEach(OutboundStream::kill);
+        runFor(9 * SECOND);
+        own.forEach(OutboundStream::kill);
+        runFor(20 * SECOND);
     }
 
     private void kill(OutboundStream stream) {

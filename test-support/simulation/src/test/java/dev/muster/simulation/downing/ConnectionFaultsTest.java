@@ -55,6 +55,15 @@ class ConnectionFaultsTest {
                 .isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {6, 10})
+    void a_node_stays_a_member_if_all_its_connections_die_twice_in_ten_seconds(int minSize) {
+        ConnectionFaultsRun run = new ConnectionFaultsRun(1, TimingProfile.LAN, Set.of(), minSize);
+
+        assertThat(run.run(ConnectionFaultsRun::killAllConnectionsOfOneNodeTwice))
+                .isEmpty();
+    }
+
     @Test
     void a_proxy_restart_of_half_a_lease_usually_costs_no_lease() {
         assertThat(findViolations(Seeds.share(10), Set.of(), run -> run.restartProxy(PROXY_RESTART_NANOS)))

@@ -98,6 +98,18 @@ class LeaseTrafficTest {
     }
 
     @Test
+    void no_node_gives_up_while_its_certificates_are_several_leases_late() {
+        LeaseTrafficRun small = new LeaseTrafficRun(1, 16);
+
+        small.latencyNanos = 8 * SECOND;
+        small.runFor(60 * SECOND);
+        small.latencyNanos = SECOND / 1000;
+        small.runFor(20 * SECOND);
+
+        assertThat(small.running.values()).hasSize(16).allMatch(Node::hasLease);
+    }
+
+    @Test
     void leases_last_while_every_message_takes_a_fifth_of_a_second() {
         run.latencyNanos = SECOND / 7;
         run.runFor(20 * SECOND);

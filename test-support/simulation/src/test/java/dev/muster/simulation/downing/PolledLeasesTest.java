@@ -74,7 +74,7 @@ class PolledLeasesTest {
     private static Optional<String> runBesideFormerRelease(long seed, int nodes, Set<DowningRule> disabledRules) {
         DowningWorld world = new DowningWorld(seed, DowningRunPlan.random(seed, nodes, 20), disabledRules);
         SplittableRandom random = new SplittableRandom(seed);
-        world.nodesWithoutPolls = random.nextLong() & random.nextLong();
+        world.nodesWithoutPolls = random.longs(2).reduce(-1, (left, right) -> left & right);
         return world.runAndCatchViolation(() -> {
             world.runFaultPeriod();
             world.runUntilRecovered();
