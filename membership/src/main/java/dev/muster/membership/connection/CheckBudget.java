@@ -11,9 +11,6 @@ import dev.muster.membership.wire.Pure;
  * Lifeguard (Dadgar, Phillips and Currey, 2018), but needs no counter, because all peers are observed at once. The node
  * never stops replacing, because a firewall can also drop all its connections together.
  *
- * <p>With more than eight peers, the permits for requests return slowly, and repeated requests get only the upper half.
- * One-way messages to many peers would otherwise cause more checks than there are messages.
- *
  * <p>Not thread safe.
  */
 @Pure
@@ -21,7 +18,6 @@ public final class CheckBudget {
     static final int SLOWDOWN = 4;
 
     private static final int REQUESTED_PEERS_PER_TICK = 8;
-    private static final int TICKS_PER_PERMIT = 2;
     private static final int REPLACEMENTS_PER_TICK = 4;
     private static final int TICKS_PER_IDLE_CHECK = 40;
     /** Fewer late peers cost little, and prove little about this node. */
@@ -30,8 +26,7 @@ public final class CheckBudget {
     private long tick;
     private long nextIdleCheckTick;
     private boolean isSlow;
-    private int requestedPeersLeft = REQUESTED_PEERS_PER_TICK;
-    private int reservedForFirstRequests;
+    private int requestedPeersLeft;
     private int replacementsLeft;
 
     /** Begins a tick, given how many of the checked peers have an overdue acknowledgment. */
@@ -39,10 +34,7 @@ public final class CheckBudget {
         tick++;
         isSlow = latePeers >= MIN_LATE_PEERS && 2 * latePeers > peers;
         int divisor = isSlow ? SLOWDOWN : 1;
-        boolean hasFewPeers = peers <= REQUESTED_PEERS_PER_TICK;
-        int returned = hasFewPeers ? REQUESTED_PEERS_PER_TICK : tick % TICKS_PER_PERMIT == 0 ? 1 : 0;
-        requestedPeersLeft = Math.min(requestedPeersLeft + returned, REQUESTED_PEERS_PER_TICK / divisor);
-        reservedForFirstRequests = hasFewPeers ? 0 : REQUESTED_PEERS_PER_TICK / divisor / 2;
+        requestedPeersLeft = REQUESTED_PEERS_PER_TICK / divisor;
         replacementsLeft = REPLACEMENTS_PER_TICK / divisor;
     }
 
@@ -60,10 +52,8 @@ public final class CheckBudget {
     }
 
     /** Takes the permit to send requests to one peer, if there is one. */
-    boolean tryRequest(boolean isFirst) {
-        boolean hasPermit = requestedPeersLeft > (isFirst ? 0 : reservedForFirstRequests);
-        requestedPeersLeft -= hasPermit ? 1 : 0;
-        return hasPermit;
+    boolean tryRequest() {
+        return requestedPeersLeft-- > 0;
     }
 
     boolean tryReplace() {

@@ -168,9 +168,7 @@ public final class ConnectionMonitor implements Extension {
         }
         overload.onTick(System.nanoTime(), ConnectionProgress.TICK);
         List<PeerConnections> peers = new ArrayList<>(peersByUid.values());
-        // The connections that the most messages wait for get the first permits.
-        peers.sort(Comparator.<PeerConnections>comparingInt(peer -> -peer.waitingMessages())
-                .thenComparingLong(peer -> peer.pace.lastRequestTick()));
+        peers.sort(Comparator.comparingLong(peer -> peer.pace.lastRequestTick()));
         List<PeerConnections> checked = peers.stream().filter(this::isChecked).toList();
         budget.startTick(checked.stream().filter(PeerConnections::isLate).count(), checked.size());
         if (budget.isSlow()) {

@@ -71,7 +71,6 @@ public final class ConnectionProgress {
     private int largestNumber;
 
     private boolean isLate;
-    private int waitingMessages;
     private boolean isConnecting;
     /** The acknowledgment of this number shows that the latest attempt to connect has succeeded. */
     private int sentWhenConnecting;
@@ -92,11 +91,6 @@ public final class ConnectionProgress {
         requests = Math.min(requests, 1);
     }
 
-    /** Returns how many messages awaited an acknowledgment at the latest tick. */
-    public int waitingMessages() {
-        return waitingMessages;
-    }
-
     /** Returns whether an acknowledgment is overdue, so that the connection has been or should be checked. */
     public boolean isLate() {
         return isLate;
@@ -114,7 +108,6 @@ public final class ConnectionProgress {
     public Action tick(int sent, int latestAcknowledged, int maxBytes, boolean areNodesReady, CheckBudget budget) {
         wereNodesReady |= areNodesReady;
         Action action = decide(sent, latestAcknowledged, maxBytes, budget);
-        waitingMessages = sent - settled;
         wereNodesReady &= action == Action.NONE && requests > 0;
         assert requests <= stalledTicks : requests + " requests in " + stalledTicks + " ticks";
         assert action == Action.NONE || action == Action.REPLACE || sent != settled : "a request after " + settled;

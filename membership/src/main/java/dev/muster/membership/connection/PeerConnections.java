@@ -20,7 +20,6 @@ final class PeerConnections {
     final AtomicBoolean wasHeard = new AtomicBoolean();
     /** Confined to the monitor's tick. */
     final RequestPace pace;
-
     /** The control connection at the monitor's last tick. Confined to that tick. */
     @Nullable
     Object lastControlConnection;
@@ -69,10 +68,6 @@ final class PeerConnections {
     }
 
     /** Confined to the monitor's tick. */
-    int waitingMessages() {
-        return control.progress.waitingMessages() + messages.progress.waitingMessages();
-    }
-
     boolean isLate() {
         return control.progress.isLate() || messages.progress.isLate();
     }

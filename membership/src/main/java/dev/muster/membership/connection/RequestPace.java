@@ -47,7 +47,7 @@ public final class RequestPace {
         }
         unheardRequests++;
         boolean isTurn = unheardRequests <= ticksPerLease || unheardRequests % TICKS_PER_REQUEST_IF_SILENT == 0;
-        if (!isTurn || !budget.tryRequest(control == Action.REQUEST || messages == Action.REQUEST)) {
+        if (!isTurn || !budget.tryRequest()) {
             return Requests.NONE;
         }
         lastRequestTick = budget.tick();

@@ -32,8 +32,8 @@ public final class DeadMemberTracker {
     /** Each proven death adds to the budget, so that a dead majority is found while the lease lasts. */
     private static final int PROBES_PER_DEATH = 3;
 
-    /** Each open port doubles the wait for the next budget, because the silent members are only slow. */
-    private static final int MAX_REFILL_DOUBLINGS = 4;
+    /** Without a lease, a proof lets no minority continue, and the silent members are probably just slow. */
+    private static final int INTERVALS_WITHOUT_LEASE = 8;
 
     private final long intervalNanos;
     private final SortedSet<NodeId> requestedProbes = new TreeSet<>();
@@ -50,7 +50,6 @@ public final class DeadMemberTracker {
 
     private @Nullable Long lastRefillNanos;
     private int remainingProbes;
-    private int refillDoublings;
 
     private record ProbeResult(long completedNanos, PortStatus portStatus) {}
 
@@ -75,12 +74,13 @@ public final class DeadMemberTracker {
      * Returns the requested probes that the caller must perform now, and forgets the others. With a budget, the members
      * that have waited longest come first.
      */
-    public List<NodeId> startProbes(long nowNanos, boolean hasBudget) {
+    public List<NodeId> startProbes(long nowNanos, boolean hasBudget, boolean hasLease) {
         List<NodeId> started = new ArrayList<>(requestedProbes);
         requestedProbes.clear();
         if (hasBudget && !started.isEmpty()) {
             Long refillNanos = lastRefillNanos;
-            if (refillNanos == null || nowNanos - refillNanos >= intervalNanos << refillDoublings) {
+            if (refillNanos == null
+                    || nowNanos - refillNanos >= intervalNanos * (hasLease ? 1 : INTERVALS_WITHOUT_LEASE)) {
                 lastRefillNanos = nowNanos;
                 remainingProbes = PROBES_PER_INTERVAL;
             }
@@ -100,9 +100,6 @@ public final class DeadMemberTracker {
         probesInFlight.remove(node);
         boolean wasDead = isDead(node);
         lastProbes.put(node, new ProbeResult(nowNanos, portStatus));
-        refillDoublings = portStatus == PortStatus.OPEN && lastRefillNanos != null
-                ? Math.min(refillDoublings + 1, MAX_REFILL_DOUBLINGS)
-                : 0;
         remainingProbes += !wasDead && isDead(node) ? PROBES_PER_DEATH : 0;
     }
 
@@ -112,7 +109,6 @@ public final class DeadMemberTracker {
      */
     public void onConnectionClosed(long nowNanos, NodeId node) {
         connectionClosedNanos.put(node, nowNanos);
-        refillDoublings = 0;
     }
 
     /** Returns the members whose connection closed recently enough for fast probing, and forgets the others. */

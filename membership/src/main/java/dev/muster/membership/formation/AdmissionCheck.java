@@ -52,7 +52,7 @@ final class AdmissionCheck {
     /** The predecessor that each member has named in its latest reply, if any. */
     private final Map<NodeId, NodeId> predecessors = new TreeMap<>();
 
-    private final Map<NodeId, Long> nextQueryNanos = new HashMap<>();
+    private final Map<NodeId, Long> lastQueryNanos = new HashMap<>();
     private long admittingClusterId;
 
     AdmissionCheck(FormationContext context, FormationView view) {
@@ -81,12 +81,12 @@ final class AdmissionCheck {
             return true;
         }
         admittingClusterId = 0; // Another node can take the address while this one waits.
-        nextQueryNanos.keySet().retainAll(liveMembers);
+        lastQueryNanos.keySet().retainAll(liveMembers);
         // Every member is asked at once, but repetitions share a budget.
         long intervalNanos = QUERY_INTERVAL_NANOS * (1 + (members.size() - 1) / QUERIES_PER_INTERVAL);
         for (NodeId member : members) {
-            if (nowNanos - nextQueryNanos.getOrDefault(member, nowNanos) >= 0) {
-                nextQueryNanos.put(member, nowNanos + intervalNanos);
+            if (nowNanos - lastQueryNanos.getOrDefault(member, nowNanos - intervalNanos) >= intervalNanos) {
+                lastQueryNanos.put(member, nowNanos);
                 for (NodeId exited : exitedPredecessors) {
                     outputs.add(new FormationOutput.Send(member, new FormationMessage.ExitProof(clusterId, exited)));
                 }
@@ -130,7 +130,7 @@ final class AdmissionCheck {
 
     void onPredecessorExited(long nowNanos, NodeId node) {
         if (exitedPredecessors.add(node)) {
-            nextQueryNanos.clear();
+            lastQueryNanos.clear();
         }
     }
 

@@ -146,6 +146,9 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
 
     private void enqueue(Once once, long delayNanos) {
         synchronized (buckets) {
+            if (timer.isShutdown()) { // Joining a bucket does not involve the timer.
+                throw new RejectedExecutionException();
+            }
             long elapsedNanos = System.nanoTime() - startNanos;
             once.tick = (elapsedNanos + delayNanos) / tickNanos + 1;
             buckets.computeIfAbsent(

@@ -503,7 +503,7 @@ public final class DowningStateMachine {
             }
             trackOutlivedMembers(nowNanos);
             deadMembers
-                    .startProbes(nowNanos, isLarge())
+                    .startProbes(nowNanos, isLarge(), holder.hasLease(nowNanos))
                     .forEach(node -> outputs.add(new DowningOutput.ProbePort(node)));
             inheritVanishedMembers();
             overdue = leaseless.findOverdue(nowNanos, holder.hasLease(nowNanos), picture.census(), recordedVoters);

@@ -76,7 +76,7 @@ class CheckBudgetTest {
     }
 
     @Test
-    void a_late_minority_gets_eight_requests_at_once_and_then_two_per_second() {
+    void a_late_minority_gets_eight_requests_and_four_replacements_per_tick() {
         addPeers(40, 1_000, true);
         addPeers(23, 1, false);
 
@@ -84,7 +84,6 @@ class CheckBudgetTest {
 
         assertThat(maxPerTick(peers.stream().map(peer -> peer.requestTicks).toList(), 1))
                 .isEqualTo(8);
-        assertThat(peers).flatMap(peer -> peer.requestTicks).hasSizeLessThanOrEqualTo(8 + 100 / 2);
         assertThat(maxPerTick(peers.stream().map(peer -> peer.replacementTicks).toList(), 1))
                 .isEqualTo(4);
     }
@@ -102,12 +101,22 @@ class CheckBudgetTest {
     }
 
     @Test
-    void a_node_whose_connections_have_all_died_replaces_a_majority_within_twenty_seconds() {
+    void a_node_whose_connections_have_all_died_replaces_a_majority_within_fifteen_seconds() {
         addPeers(63, 1, false);
 
-        run(80);
+        run(60);
 
         assertThat(peers).filteredOn(peer -> !peer.replacementTicks.isEmpty()).hasSizeGreaterThan(32);
+    }
+
+    @Test
+    void peers_that_only_receive_do_not_use_up_the_requests_for_a_dead_connection() {
+        addPeers(15, 1, true);
+        Peer dead = addPeers(1, 1, false).get(0);
+
+        run(12);
+
+        assertThat(dead.replacementTicks).isNotEmpty();
     }
 
     @Test

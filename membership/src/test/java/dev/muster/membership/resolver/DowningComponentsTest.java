@@ -106,7 +106,7 @@ class DowningComponentsTest {
     }
 
     @Test
-    void probes_take_turns_within_a_budget_that_open_ports_lower_and_proven_deaths_raise() {
+    void probes_take_turns_within_a_budget_that_only_proven_deaths_raise() {
         DeadMemberTracker deadMembers = new DeadMemberTracker(10);
         List<NodeId> silent = IntStream.range(0, 20)
                 .mapToObj(index -> new NodeId("n", 1 + index, 1))
@@ -116,16 +116,16 @@ class DowningComponentsTest {
         first.forEach(node -> deadMembers.onProbeResult(0, node, PortStatus.OPEN));
 
         assertThat(first).hasSize(3);
-        assertThat(probe(deadMembers, 79, silent)).isEmpty();
-        List<NodeId> second = probe(deadMembers, 80, silent);
+        assertThat(probe(deadMembers, 9, silent)).isEmpty();
+        List<NodeId> second = probe(deadMembers, 10, silent);
         assertThat(second).hasSize(3).doesNotContainAnyElementsOf(first);
-        second.forEach(node -> deadMembers.onProbeResult(81, node, PortStatus.REFUSED_DIRECTLY));
-        assertThat(probe(deadMembers, 81, silent)).hasSize(9);
+        second.forEach(node -> deadMembers.onProbeResult(11, node, PortStatus.REFUSED_DIRECTLY));
+        assertThat(probe(deadMembers, 11, silent)).hasSize(9);
     }
 
     private static List<NodeId> probe(DeadMemberTracker deadMembers, long nowNanos, List<NodeId> nodes) {
         nodes.forEach(node -> deadMembers.requestProbe(nowNanos, node));
-        return deadMembers.startProbes(nowNanos, true);
+        return deadMembers.startProbes(nowNanos, true, true);
     }
 
     @Test

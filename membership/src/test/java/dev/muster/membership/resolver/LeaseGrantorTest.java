@@ -152,7 +152,7 @@ class LeaseGrantorTest {
     void a_voter_probes_the_port_itself_before_it_accepts_a_claim_of_death() {
         asks(0, C);
         assertThat(asks(0, B, claim(C, Claim.Kind.DEAD))).containsExactly(vote(B, 1, GRANTED));
-        assertThat(deadMembers.startProbes(0, false)).containsExactly(C);
+        assertThat(deadMembers.startProbes(0, false, true)).containsExactly(C);
         deadMembers.onProbeResult(0, C, PortStatus.REFUSED_DIRECTLY);
 
         List<DowningOutput> outputs = new ArrayList<>();

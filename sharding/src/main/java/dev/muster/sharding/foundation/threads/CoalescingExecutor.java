@@ -56,7 +56,7 @@ public final class CoalescingExecutor extends AbstractExecutorService {
         this.pool = pool;
         this.eagerWorkers = eagerWorkers;
         this.maxWorkers = maxWorkers;
-        this.busyWorkers = Math.min(maxWorkers, Runtime.getRuntime().availableProcessors());
+        this.busyWorkers = Math.min(maxWorkers, Math.max(2, Runtime.getRuntime().availableProcessors()));
         this.checkIntervalNanos = checkInterval.toNanos();
     }
 
@@ -138,16 +138,18 @@ public final class CoalescingExecutor extends AbstractExecutorService {
     private void monitor() {
         do {
             long submittedBefore;
+            boolean isStalled = false;
             do {
                 submittedBefore = submittedTasks.get();
-                LockSupport.parkNanos(CHECKS_PER_MONITOR_INTERVAL * checkIntervalNanos);
+                LockSupport.parkNanos((isStalled ? 1 : CHECKS_PER_MONITOR_INTERVAL) * checkIntervalNanos);
                 if (pool.isShutdown()) {
                     return;
                 }
-                if (startedTasks.get() < submittedBefore) {
+                isStalled = startedTasks.get() < submittedBefore && workers.get() < maxWorkers;
+                if (isStalled) {
                     addWorker();
                 }
-            } while (submittedTasks.get() != submittedBefore);
+            } while (isStalled || submittedTasks.get() != submittedBefore);
             isMonitoring.set(false);
         } while (!queue.isEmpty() && isMonitoring.compareAndSet(false, true));
     }

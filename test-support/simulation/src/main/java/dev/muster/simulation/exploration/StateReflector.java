@@ -223,6 +223,8 @@ final class StateReflector {
         } else if (value instanceof Collection<?> collection) {
             collection.forEach(element -> hashValue(name, element));
             digest.add(-2);
+        } else if (value instanceof Census census) {
+            hashValue(name, census.voters());
         } else if (value instanceof Decision decision) {
             hashValue(name, decision.victims());
         } else if (value instanceof LeaseMessage.Renew renewal) {

@@ -138,9 +138,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
 
         private void tick() {
             peers.removeIf(peer -> peer.to.isTerminated());
-            peers.sort(Comparator.<Association>comparingInt(
-                            peer -> -peer.control.progress.waitingMessages() - peer.messages.progress.waitingMessages())
-                    .thenComparingLong(peer -> peer.pace.lastRequestTick()));
+            peers.sort(Comparator.comparingLong(peer -> peer.pace.lastRequestTick()));
             List<Association> checked =
                     peers.stream().filter(Association::isChecked).toList();
             checks.startTick(checked.stream().filter(Association::isLate).count(), checked.size());

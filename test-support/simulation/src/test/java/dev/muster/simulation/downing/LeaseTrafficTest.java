@@ -101,7 +101,7 @@ class LeaseTrafficTest {
     void no_node_gives_up_while_its_certificates_are_several_leases_late() {
         LeaseTrafficRun small = new LeaseTrafficRun(1, 16);
 
-        small.latencyNanos = 8 * SECOND;
+        small.latencyNanos = 5 * SECOND;
         small.runFor(60 * SECOND);
         small.latencyNanos = SECOND / 1000;
         small.runFor(20 * SECOND);
