@@ -31,6 +31,7 @@ abstract class ThreadOwnershipRules {
             "ProcessTerminator", "ends the process after the node has stopped",
             "NodeFileLocks", "parks a file channel in the JDK's timer, so that it outlives the class loader",
             "CoalescingExecutorConfigurator", "configures a dispatcher, whose threads Pekko creates and closes",
+            "TicklessScheduler", "is the scheduler of Pekko, which supplies its thread and closes it",
             "EntityPool", "extends the fork-join classes, and registers its threads with the owner",
             "HttpServer", "creates Netty's event loops, and registers their threads with the owner");
 

@@ -3,15 +3,16 @@ package dev.muster.membership.downing;
 import dev.muster.membership.NodeId;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +42,7 @@ public final class Census {
     private final List<Voter> voters;
 
     /** The sets that have been computed. Copying a sorted set is much cheaper than sorting it again. */
-    private final Map<Selection, SortedSet<NodeId>> selections = new ConcurrentHashMap<>();
+    private volatile Map<Selection, SortedSet<NodeId>> selections = Collections.emptyMap();
 
     private record Selection(Set<Phase> phases, Standing minStanding) {}
 
@@ -207,7 +208,15 @@ public final class Census {
     }
 
     private SortedSet<NodeId> membersIn(Set<Phase> phases, Standing minStanding) {
-        return new TreeSet<>(selections.computeIfAbsent(new Selection(phases, minStanding), this::select));
+        Selection selection = new Selection(phases, minStanding);
+        SortedSet<NodeId> nodes = selections.get(selection);
+        if (nodes == null) {
+            nodes = select(selection);
+            Map<Selection, SortedSet<NodeId>> next = new HashMap<>(selections);
+            next.put(selection, nodes);
+            selections = next; // A concurrent update may be lost, and is then computed again.
+        }
+        return new TreeSet<>(nodes);
     }
 
     private SortedSet<NodeId> select(Selection selection) {

@@ -1,6 +1,5 @@
 package dev.muster.membership.pekko;
 
-import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,7 +21,6 @@ import java.util.function.Predicate;
  *
  * @param <A> the identity of a member
  */
-@Pure
 final class ExtraMonitors<A> {
     /** A slow node finds many links down, and must not answer that with as many heartbeats. */
     static final int MAX_LINKS = 6;

@@ -1,6 +1,5 @@
 package dev.muster.membership.pekko;
 
-import dev.muster.membership.wire.Pure;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -18,7 +17,6 @@ import java.util.Set;
  *
  * @param <A> the address of a member
  */
-@Pure
 final class GossipStar<A> {
     /** Bounds the time for which the leader's daemon is busy serializing. */
     static final int MAX_SENDS_PER_TICK = 64;

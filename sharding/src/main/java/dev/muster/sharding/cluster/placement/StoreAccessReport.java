@@ -16,8 +16,6 @@ public record StoreAccessReport(List<String> blockedTypes) implements Envelope, 
 
     private static final String UNREADY_MARK = "unready ";
 
-    private static final String JOINING_MARK = "joining ";
-
     public StoreAccessReport {
         blockedTypes = List.copyOf(blockedTypes);
     }
@@ -32,13 +30,8 @@ public record StoreAccessReport(List<String> blockedTypes) implements Envelope, 
     /** Returns the report of a closed gate. Each has another number, because equal ones add up to an evacuation. */
     static StoreAccessReport joining(Collection<String> hostedTypes, long number) {
         List<String> names = new ArrayList<>(hostedTypes);
-        names.add(JOINING_MARK + number);
+        names.add(StoreAccessTable.JOINING_MARK + number);
         return new StoreAccessReport(names);
-    }
-
-    /** Returns whether a report's types show a lost store, and not merely a host that is still joining. */
-    static boolean showsLostStore(List<String> blockedTypes) {
-        return !blockedTypes.isEmpty() && blockedTypes.stream().noneMatch(name -> name.startsWith(JOINING_MARK));
     }
 
     boolean isUnready() {

@@ -28,6 +28,9 @@ final class StoreAccessTable {
 
     static final Duration REPORT_LIFETIME = Duration.ofSeconds(5);
 
+    /** Begins an entry among the blocked types of a host that is only joining. */
+    static final String JOINING_MARK = "joining ";
+
     private final Map<String, Streak> streaks = new TreeMap<>();
     /** The latest streak without the store of each host that has been evacuated. */
     @GuardedBy("this")
@@ -76,7 +79,9 @@ final class StoreAccessTable {
     /** Returns whether a host has lost the store. One that is only joining does not count. */
     synchronized boolean hasBlockedHost(long nowNanos) {
         expire(nowNanos);
-        return streaks.values().stream().anyMatch(streak -> StoreAccessReport.showsLostStore(streak.blockedTypes));
+        return streaks.values().stream()
+                .anyMatch(streak -> !streak.blockedTypes.isEmpty()
+                        && streak.blockedTypes.stream().noneMatch(name -> name.startsWith(JOINING_MARK)));
     }
 
     /** Returns the hosts that have lost the store, if the type needs it. */
