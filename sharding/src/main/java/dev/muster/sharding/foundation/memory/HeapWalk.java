@@ -54,10 +54,32 @@ public final class HeapWalk {
      */
     private record Pending(Object object, double weight, int samples) {}
 
+    /** The collections of a walk. A small walk leaves them to the next one, because growing them is most of its cost. */
+    private record Scratch(Set<Object> seen, Queue<Pending> pending) {
+        static final int MAX_REUSED_OBJECTS = 128;
+        static final AtomicReference<@Nullable Scratch> SPARE = new AtomicReference<>();
+
+        static Scratch take() {
+            Scratch spare = SPARE.getAndSet(null);
+            return spare == null
+                    ? new Scratch(Collections.newSetFromMap(new IdentityHashMap<>(8)), new ArrayDeque<>(8))
+                    : spare;
+        }
+
+        void release() {
+            if (seen.size() <= MAX_REUSED_OBJECTS) {
+                seen.clear();
+                pending.clear();
+                SPARE.set(this);
+            }
+        }
+    }
+
     private final SharedObjects shared;
     private final int entityHash;
-    private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>(8));
-    private final Queue<Pending> pending = new ArrayDeque<>(8);
+    private final Set<Object> seen;
+    private final Queue<Pending> pending;
+    private final Scratch scratch;
     private double bytes;
     private int visits;
     private int sharingChecks;
@@ -65,13 +87,16 @@ public final class HeapWalk {
     public HeapWalk(SharedObjects shared, int entityHash) {
         this.shared = shared;
         this.entityHash = entityHash;
+        this.scratch = Scratch.take();
+        this.seen = scratch.seen();
+        this.pending = scratch.pending();
     }
 
     public void addRoot(@Nullable Object root) {
         visit(root, 1, MAX_SAMPLES);
     }
 
-    /** Returns the estimated size of everything that the roots own. */
+    /** Returns the estimated size of everything that the roots own. Call it once. */
     public long finish() {
         for (Pending next = pending.poll(); next != null && visits < MAX_VISITS; next = pending.poll()) {
             try {
@@ -80,6 +105,7 @@ public final class HeapWalk {
                 visits++;
             }
         }
+        scratch.release();
         return (long) bytes;
     }
 
@@ -156,8 +182,9 @@ public final class HeapWalk {
     private void expand(Pending next) throws IllegalAccessException {
         Object object = next.object();
         ClassLayout layout = ClassLayout.of(object.getClass());
-        for (Field field : layout.references()) {
-            visit(field.get(object), next.weight(), next.samples());
+        List<Field> references = layout.references();
+        for (int index = 0; index < references.size(); index++) {
+            visit(references.get(index).get(object), next.weight(), next.samples());
         }
         if (object instanceof Object[] array) {
             sample(Arrays.asList(array), next);
