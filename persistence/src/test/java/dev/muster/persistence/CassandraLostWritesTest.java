@@ -29,7 +29,7 @@ class CassandraLostWritesTest extends LostWritesContract {
 
     @BeforeAll
     static void connect() {
-        Config config = TestCassandra.keyspace("losses").withFallback(ConfigFactory.load());
+        Config config = TestCassandra.keyspaceOfPreviousVersion("losses").withFallback(ConfigFactory.load());
         cql = DriverSessions.open(config.getConfig("datastax-java-driver")).join();
     }
 
@@ -154,18 +154,9 @@ class CassandraLostWritesTest extends LostWritesContract {
                 .containsExactly("2 gap", "3");
     }
 
-    @Test
-    void an_unfenced_type_reports_no_hole() {
-        ActorSystem node = node("muster.persistence.cassandra.stale-writes-found-at-recovery = [Account]");
-        writerOf(node, 2).write(5, List.of(Entry.EVENT));
-
-        assertThat(replay(node, 1)).containsExactly(1L, 2L, 5L);
-        assertThat(StoreHealth.of(node).faults()).isEmpty();
-    }
-
     @Override
     Config store() {
-        return TestCassandra.keyspace("losses");
+        return TestCassandra.keyspaceOfPreviousVersion("losses");
     }
 
     @Override

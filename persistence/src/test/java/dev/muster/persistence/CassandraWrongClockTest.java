@@ -63,7 +63,6 @@ class CassandraWrongClockTest {
                 .join();
         node = PluginFixture.start(ConfigFactory.parseString("""
                 datastax-java-driver.advanced.timestamp-generator.class = "%s"
-                muster.persistence.cassandra.stale-writes-found-at-recovery = [Unfenced]
                 """.formatted(SkewedClock.class.getName()))
                 .withFallback(config));
     }
@@ -110,16 +109,16 @@ class CassandraWrongClockTest {
     }
 
     @Test
-    void erasure_removes_unfenced_events_written_with_a_fast_clock() {
-        String unfenced = "Unfenced|" + UUID.randomUUID();
-        JournalClient writer = JournalClient.recovered(node, unfenced);
+    void erasure_removes_provisional_events_written_with_a_fast_clock() {
+        String fast = "Fast|" + UUID.randomUUID();
+        JournalClient writer = JournalClient.recovered(node, fast);
         SKEW.set(Duration.ofDays(2));
         writer.write(1, List.of("one"));
         SKEW.set(Duration.ZERO);
 
         writer.deleteTo(END_OF_LIFE);
 
-        assertThat(events(unfenced)).isEmpty();
+        assertThat(events(fast)).isEmpty();
     }
 
     @ParameterizedTest

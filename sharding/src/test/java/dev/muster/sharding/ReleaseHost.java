@@ -8,7 +8,6 @@ import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.WakeupScheduleActor;
-import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.LocalEntities;
 import dev.muster.sharding.core.entity.OutboxSender;
@@ -55,8 +54,6 @@ final class ReleaseHost<E extends Entity<E>> {
     private final LocalEntities entities;
     private final ActorRef owner;
     private ShardHost host;
-
-    private final ClusterFeatures features = new ClusterFeatures() {};
 
     /** Acknowledges every outbox message immediately without delivering it. */
     private static final OutboxSender NOWHERE = new OutboxSender() {
@@ -126,7 +123,6 @@ final class ReleaseHost<E extends Entity<E>> {
                 new MessageLimit(1 << 20, "of this test"),
                 none,
                 rollout,
-                features,
                 NOWHERE,
                 ReplyRetention.DEFAULT,
                 rebuildLimiter);

@@ -37,7 +37,7 @@ final class CassandraChangeLog implements ChangeLog {
                         .thenCompose(registration -> findStartSecond(stateIndex.tables(), StateIndex.keyOf(entityType))
                                 .thenApply(second -> new StateFeed.Offset(second, registration).text()));
             }
-            requireFollowableJournals(entityType);
+            EventFeed.requireLog(system);
             return findStartSecond(new EventIndexTables(session), entityType)
                     .thenCombine(
                             session.storeIdentity(),
@@ -52,7 +52,6 @@ final class CassandraChangeLog implements ChangeLog {
         if (source == IdSource.STATES) {
             return new StateFeed(entityType, offset, stateIndex, states, clock, session.executor());
         }
-        requireFencedWrites(entityType);
         return EventFeed.start(system, entityType, offset);
     }
 
@@ -60,18 +59,6 @@ final class CassandraChangeLog implements ChangeLog {
     @Override
     public CompletableFuture<?> prune(Set<String> followedTypes) {
         return stateIndex.registrations().retain(followedTypes);
-    }
-
-    private void requireFollowableJournals(String entityType) {
-        EventFeed.requireLog(system);
-        requireFencedWrites(entityType);
-    }
-
-    private void requireFencedWrites(String entityType) {
-        if (!session.settings().isEachWriteFenced(entityType)) {
-            throw new IllegalStateException("[" + entityType + "] cannot have a view, because its writes may be"
-                    + " discarded later. Remove it from muster.persistence.cassandra.stale-writes-found-at-recovery.");
-        }
     }
 
     /**

@@ -2,12 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
-import com.datastax.oss.driver.api.core.cql.BoundStatement;
-import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
-import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.cassandra.index.IndexWriter;
@@ -130,12 +125,19 @@ final class CassandraEntityJournal implements EntityJournal {
                         : log.deleteUpToOrFail(sequenceNr));
     }
 
+    @Override
+    public synchronized void close() {
+        if (openedLog != null) {
+            CompletableFuture<?> unused = openedLog.thenCompose(FencedLog::release);
+        }
+    }
+
     /**
      * Fails if an entity recovers from a snapshot of events that the journal has lost. Pekko passes the number of that
      * snapshot as the start. A plain actor may have imported one.
      */
     private CompletableFuture<Long> requireEventsOfSnapshot(FencedLog log, long highest, long snapshotNr) {
-        if (snapshotNr <= highest || !log.isEveryWriteFenced() || !EventIndex.isIndexed(persistenceId)) {
+        if (snapshotNr <= highest || !EventIndex.isIndexed(persistenceId)) {
             return completedFuture(highest);
         }
         return services.session()
@@ -174,7 +176,6 @@ final class CassandraEntityJournal implements EntityJournal {
                             services.partitions(),
                             store.eventsPerPartition(),
                             Erasure.GENERATION_SPAN,
-                            fencingMode(),
                             services.metrics()::countUnclear,
                             services.lostWrites()::reportAndCheckIfAccepted));
             openedLog = log;
@@ -215,11 +216,6 @@ final class CassandraEntityJournal implements EntityJournal {
         }
         long first = indexed.get(0).sequenceNr();
         long last = indexed.get(indexed.size() - 1).sequenceNr();
-        if (fencingMode() == FencingMode.AT_RECOVERY) {
-            return services.indexWriter()
-                    .addDuringWrite(writeClock, first, last, log.writeOrFail(timestamped))
-                    .thenApply(entry -> true);
-        }
         CompletableFuture<IndexEntry> announced = new CompletableFuture<>();
         return log.writeOrFail(
                         timestamped,
@@ -243,10 +239,11 @@ final class CassandraEntityJournal implements EntityJournal {
         }
         return isDeleted
                 ? CompletableFuture.completedFuture(true)
-                : log.findPartitionNumber(highest)
+                : log.findPartitionUpTo(log.cachedLastPartition(), highest)
                         .thenCompose(partition -> LastWrite.read(
-                                services.session(),
-                                new PartitionKey(persistenceId, partition),
+                                services.session().events(),
+                                persistenceId,
+                                partition,
                                 log.cachedLastPartition().head().deletedTo()))
                         .thenCompose(last -> {
                             if (last.equals(LastWrite.NONE)) {
@@ -263,75 +260,5 @@ final class CassandraEntityJournal implements EntityJournal {
 
     private boolean isIndexed() {
         return services.isEventLogEnabled() && EventIndex.isIndexed(persistenceId);
-    }
-
-    /**
-     * Returns whether ownership of a persistence id is checked on every write or only at recovery. That is configured
-     * per entity type, which is the prefix of the id. Muster's internal logs are always checked on every write.
-     */
-    private FencingMode fencingMode() {
-        int end = persistenceId.indexOf('|');
-        String type = end < 0 ? persistenceId : persistenceId.substring(0, end);
-        boolean isInternalLog = end < 0 && persistenceId.startsWith("muster:");
-        return isInternalLog || services.session().settings().isEachWriteFenced(type)
-                ? FencingMode.EVERY_WRITE
-                : FencingMode.AT_RECOVERY;
-    }
-
-    /**
-     * The most recent atomic write of a persistence id, recognized by the timestamp that its rows share. {@code first}
-     * and {@code last} are the sequence numbers of its events, or 0 if it contains only stored replies, messages and
-     * reminders.
-     */
-    record LastWrite(long first, long last, long millis) {
-        /** Represents the absence of a last write, for a partition without rows. */
-        static final LastWrite NONE = new LastWrite(0, 0, 0);
-
-        private static final String SELECT_EVENTS =
-                "SELECT sequence_nr, timestamp, serializer_id, serializer_manifest FROM ${keyspace}.event"
-                        + " WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr > ? ORDER BY sequence_nr DESC";
-        /** Most writes contain one event, so two rows usually suffice to find the start of the last write. */
-        private static final PageSize FIRST_PAGE = new PageSize(2);
-
-        boolean hasEvents() {
-            return last > 0;
-        }
-
-        static CompletableFuture<LastWrite> read(CassandraSession session, PartitionKey partition, long deletedTo) {
-            return session.bind(SELECT_EVENTS, partition.persistenceId(), partition.partitionNr(), deletedTo)
-                    .thenCompose(query -> read(session, query, FIRST_PAGE, NONE));
-        }
-
-        private static CompletableFuture<LastWrite> read(
-                CassandraSession session, BoundStatement query, PageSize size, LastWrite known) {
-            return session.readPage(query, size)
-                    .thenCompose(page -> scanBackToStartOfLastWrite(session, query, page, known));
-        }
-
-        private static CompletableFuture<LastWrite> scanBackToStartOfLastWrite(
-                CassandraSession session, BoundStatement query, AsyncResultSet page, LastWrite known) {
-            LastWrite write = known;
-            for (Row row : page.currentPage()) {
-                long sequenceNr = row.getLong("sequence_nr");
-                long millis = row.getLong("timestamp");
-                if (write.equals(NONE)) {
-                    write = new LastWrite(0, 0, millis);
-                } else if (write.millis() != millis) {
-                    return completedFuture(write);
-                }
-                if (!BookkeepingEntries.isBookkeeping(
-                        row.getInt("serializer_id"), row.getString("serializer_manifest"))) {
-                    write = new LastWrite(sequenceNr, Math.max(sequenceNr, write.last()), millis);
-                }
-            }
-            PageSize size = PageSize.of(page);
-            return page.hasMorePages()
-                    ? read(
-                            session,
-                            query.setPagingState(page.getExecutionInfo().getPagingState()),
-                            size.nextAfter(size.rows(), 0),
-                            write)
-                    : completedFuture(write);
-        }
     }
 }

@@ -3,8 +3,6 @@ package dev.muster.persistence.cassandra;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.cql.Row;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
-import dev.muster.persistence.cassandra.FencedLog.Head;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.BookkeepingEntries;
@@ -25,11 +23,11 @@ import java.util.concurrent.CompletableFuture;
  */
 final class CassandraErasures implements Erasures {
     private static final int PARTITIONS_PER_STEP = 100;
-    private static final String TOKEN = "token(persistence_id, partition_nr)";
+    private static final String TOKEN = "token(persistence_id, ${partition})";
     private static final String SELECT_HEADS = "SELECT DISTINCT " + TOKEN
-            + ", persistence_id, partition_nr, owner_epoch, highest, opened_at, deleted_to FROM ${keyspace}.event";
+            + ", persistence_id, ${partition} AS partition_nr, ${head} FROM ${keyspace}.event";
     private static final String SELECT_EVENT = "SELECT sequence_nr FROM ${keyspace}.event"
-            + " WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr > 0 AND sequence_nr <= ? LIMIT 1";
+            + " WHERE persistence_id = ? AND ${partition} = ? AND sequence_nr > 0 AND sequence_nr <= ? LIMIT 1";
     private static final String SELECT_SNAPSHOT =
             "SELECT serializer_id FROM ${keyspace}.snapshot WHERE persistence_id = ? AND sequence_nr < ? LIMIT 1";
 
@@ -60,8 +58,7 @@ final class CassandraErasures implements Erasures {
     @Override
     public CompletableFuture<SweepStep> sweep(Optional<String> after) {
         return session.storeIdentity()
-                .thenCompose(store -> TokenScan.bind(session, SELECT_HEADS, TOKEN, after, PARTITIONS_PER_STEP)
-                        .thenCompose(session::executeLargeRead)
+                .thenCompose(store -> TokenScan.read(session, SELECT_HEADS, TOKEN, after, PARTITIONS_PER_STEP)
                         .thenCompose(page -> {
                             List<Row> rows = new ArrayList<>();
                             page.currentPage().forEach(rows::add);
@@ -77,7 +74,7 @@ final class CassandraErasures implements Erasures {
         Set<String> cleaned = new HashSet<>();
         CompletableFuture<?> done = completedFuture(true);
         for (Row row : rows) {
-            Head head = CassandraPartitionStore.parseHead(row);
+            Head head = CassandraEventTable.parseHead(row);
             if (Erasure.isErasureBoundary(head.deletedTo()) && head.deletedTo() > head.openedAt()) {
                 PartitionKey partition = new PartitionKey(
                         Objects.requireNonNull(row.getString("persistence_id")), row.getLong("partition_nr"));
@@ -92,8 +89,7 @@ final class CassandraErasures implements Erasures {
     }
 
     private CompletableFuture<Boolean> clean(StoreIdentity store, PartitionKey partition, Head head) {
-        FencedLog log = new FencedLog(
-                partition.persistenceId(), partitions, store.eventsPerPartition(), FencingMode.EVERY_WRITE, () -> {});
+        FencedLog log = new FencedLog(partition.persistenceId(), partitions, store.eventsPerPartition());
         long end = head.deletedTo();
         boolean isProven = log.erasureMarks().isFilledByErasure(partition.partitionNr(), head);
         return cleanEvents(log, head)
@@ -106,7 +102,8 @@ final class CassandraErasures implements Erasures {
                 .thenCompose(start -> log.visitPartitions(
                         start + 1,
                         end,
-                        partition -> session.execute(SELECT_EVENT, log.persistenceId(), partition.partitionNr(), end)
+                        partition -> session.events()
+                                .execute(SELECT_EVENT, log.persistenceId(), partition.partitionNr(), end)
                                 .thenCompose(found -> found.one() == null
                                         ? completedFuture(false)
                                         : partitions.deleteRowsOrFail(partition, end))));

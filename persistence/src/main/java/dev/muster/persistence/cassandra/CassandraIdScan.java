@@ -3,9 +3,7 @@ package dev.muster.persistence.cassandra;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
-import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader.IdSource;
@@ -50,7 +48,7 @@ final class CassandraIdScan {
 
     CompletableFuture<ScannedRows> run(Optional<String> after, int maxRows) {
         int limit = Math.min(maxRows, MAX_ROWS);
-        return bindQuery(after, limit).thenCompose(session::executeLargeRead).thenCompose(result -> {
+        return readRows(after, limit).thenCompose(result -> {
             List<Row> rows = toList(result);
             boolean isEnd = rows.size() < limit && !result.hasMorePages();
             return inspectRemaining(rows, new ArrayList<>())
@@ -58,13 +56,13 @@ final class CassandraIdScan {
         });
     }
 
-    private CompletableFuture<BoundStatement> bindQuery(Optional<String> after, int limit) {
-        String token = source == IdSource.STATES ? "token(persistence_id)" : "token(persistence_id, partition_nr)";
+    private CompletableFuture<AsyncResultSet> readRows(Optional<String> after, int limit) {
+        String token = source == IdSource.STATES ? "token(persistence_id)" : "token(persistence_id, ${partition})";
         String select = source == IdSource.STATES
                 ? "SELECT " + token + ", persistence_id, serializer_id FROM ${keyspace}.state"
-                : "SELECT DISTINCT " + token + ", persistence_id, partition_nr, highest, deleted_to"
+                : "SELECT DISTINCT " + token + ", persistence_id, ${partition} AS partition_nr, ${head}"
                         + " FROM ${keyspace}.event";
-        return TokenScan.bind(session, select, token, after, limit);
+        return TokenScan.read(session, select, token, after, limit);
     }
 
     private static List<Row> toList(AsyncResultSet result) {
@@ -102,11 +100,12 @@ final class CassandraIdScan {
         } else if (source == IdSource.STATES) {
             return completedFuture(!row.isNull("serializer_id"));
         }
-        long highest = row.getLong("highest");
+        long highest = Math.max(
+                row.getLong("highest"), CassandraEventTable.parseHead(row).releasedAt());
         long partitionNr = row.getLong("partition_nr");
         if (partitionNr != 0) {
             return highest / eventsPerPartition == partitionNr && hasStoredData(highest, row.getLong("deleted_to"))
-                    ? partitions.readHead(new PartitionKey(persistenceId, 0)).thenApply(FencedLog.Head.NONE::equals)
+                    ? partitions.readHead(new PartitionKey(persistenceId, 0)).thenApply(Head.NONE::equals)
                     : completedFuture(false);
         }
         return highest < eventsPerPartition && hasStoredData(highest, row.getLong("deleted_to"))
@@ -114,17 +113,11 @@ final class CassandraIdScan {
                 : hasStoredDataInLastPartition(persistenceId);
     }
 
-    /** Also checks the event rows, because writes that skip the ownership check do not update the static columns. */
     private CompletableFuture<Boolean> hasStoredDataInLastPartition(String persistenceId) {
-        FencedLog log = new FencedLog(persistenceId, partitions, eventsPerPartition, FencingMode.EVERY_WRITE, () -> {});
-        return log.findLastPartition(1)
-                .thenCompose(last -> hasStoredData(
-                                last.highestSequenceNr(), last.head().deletedTo())
-                        ? completedFuture(true)
-                        : partitions
-                                .readHighestSequenceNr(
-                                        new PartitionKey(persistenceId, last.partitionNr()), last.highestSequenceNr())
-                                .thenApply(lastRow -> lastRow > last.highestSequenceNr()));
+        return new FencedLog(persistenceId, partitions, eventsPerPartition)
+                .findAllWrites(1)
+                .thenApply(last ->
+                        hasStoredData(last.highestSequenceNr(), last.head().deletedTo()));
     }
 
     private static boolean hasStoredData(long highestSequenceNr, long deletedTo) {

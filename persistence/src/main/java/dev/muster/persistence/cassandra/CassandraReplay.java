@@ -4,10 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
-import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
-import dev.muster.persistence.cassandra.FencedLog.Tail;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
+import dev.muster.persistence.cassandra.PartitionStore.StoredRow;
 import dev.muster.persistence.plugin.LostWriteRegistry;
 import dev.muster.persistence.plugin.LostWritesException;
 import dev.muster.persistence.plugin.OutdatedSnapshotException;
@@ -26,11 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Replays the events of one persistence id to a consumer, in order and page by page. Each instance is used once. */
 final class CassandraReplay {
-    private static final String SELECT_EVENTS =
-            "SELECT sequence_nr, writer_uuid, adapter_manifest, timestamp, serializer_id,"
-                    + " serializer_manifest, payload, metadata_serializer_id, metadata_manifest, metadata, deleted_to"
-                    + " FROM ${keyspace}.event"
-                    + " WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr >= ? AND sequence_nr <= ?";
+    private static final String SELECT_EVENTS = "SELECT ${row}, deleted_to FROM ${keyspace}.event"
+            + CassandraPartitionStore.WHERE_PARTITION + " AND sequence_nr >= ? AND sequence_nr <= ?";
 
     private final CassandraSession session;
     private final Serialization serialization;
@@ -69,7 +65,7 @@ final class CassandraReplay {
     CompletableFuture<Boolean> replayForRecoveryOrFail(
             FencedLog log, long fromSequenceNr, long toSequenceNr, LostWriteRegistry lostWrites) {
         Tail tail = log.cachedLastPartition();
-        lossRegistry = log.isEveryWriteFenced() ? lostWrites : null;
+        lossRegistry = lostWrites;
         nextSequenceNr = fromSequenceNr;
         return replayUpToTailOrFail(log, tail, fromSequenceNr, toSequenceNr)
                 .thenApply(replayed -> {
@@ -112,11 +108,8 @@ final class CassandraReplay {
      * with true or fails.
      */
     CompletableFuture<Boolean> replayUpToTailOrFail(FencedLog log, Tail tail, long fromSequenceNr, long toSequenceNr) {
-        CompletableFuture<Long> first = fromSequenceNr > tail.head().openedAt()
-                ? completedFuture(tail.partitionNr())
-                : log.findPartitionNumber(fromSequenceNr);
-        return first.thenCompose(
-                number -> replayPartitionsOrFail(number, tail.partitionNr(), fromSequenceNr, toSequenceNr));
+        return log.findPartitionUpTo(tail, fromSequenceNr)
+                .thenCompose(first -> replayPartitionsOrFail(first, tail, fromSequenceNr, toSequenceNr));
     }
 
     /**
@@ -125,7 +118,7 @@ final class CassandraReplay {
      * left out. Completes with true or fails.
      */
     CompletableFuture<Boolean> replayForEventLogOrFail(
-            long partition, long fromSequenceNr, long toSequenceNr, long byteLimit) {
+            Tail partition, long fromSequenceNr, long toSequenceNr, long byteLimit) {
         isForEventLog = true;
         maxBytes = byteLimit;
         return replayPartitionsOrFail(partition, partition, fromSequenceNr, toSequenceNr);
@@ -136,31 +129,50 @@ final class CassandraReplay {
      * fails.
      */
     private CompletableFuture<Boolean> replayPartitionsOrFail(
-            long partition, long lastPartition, long fromSequenceNr, long toSequenceNr) {
-        if (isFull() || partition > lastPartition || fromSequenceNr > toSequenceNr) {
+            Tail partition, Tail last, long fromSequenceNr, long toSequenceNr) {
+        if (isFull() || fromSequenceNr > toSequenceNr) {
             return completedFuture(true);
         }
-        PartitionKey key = new PartitionKey(persistenceId, partition);
-        return PageBreaks.read(session, key, fromSequenceNr, toSequenceNr)
-                .thenCompose(ends -> replayRangesOrFail(key, fromSequenceNr, ends))
-                .thenCompose(
-                        replayed -> replayPartitionsOrFail(partition + 1, lastPartition, fromSequenceNr, toSequenceNr));
+        PartitionKey key = new PartitionKey(persistenceId, partition.partitionNr());
+        return PageBreaks.read(session.events(), key, fromSequenceNr, toSequenceNr)
+                .thenCompose(ends -> replayRangesOrFail(partition, fromSequenceNr, ends))
+                .thenCompose(replayed -> isFull() || partition.partitionNr() >= last.partitionNr()
+                        ? completedFuture(true)
+                        : readPartition(partition.partitionNr() + 1, last)
+                                .thenCompose(next -> replayPartitionsOrFail(next, last, fromSequenceNr, toSequenceNr)));
+    }
+
+    private CompletableFuture<Tail> readPartition(long partitionNr, Tail last) {
+        return partitionNr == last.partitionNr()
+                ? completedFuture(last)
+                : session.partitions()
+                        .readHead(new PartitionKey(persistenceId, partitionNr))
+                        .thenApply(head -> Tail.of(partitionNr, head));
     }
 
     private CompletableFuture<Boolean> replayRangesOrFail(
-            PartitionKey partition, long fromSequenceNr, NavigableSet<Long> ends) {
+            Tail partition, long fromSequenceNr, NavigableSet<Long> ends) {
         Long end = ends.pollFirst();
         if (end == null || isFull()) {
             return completedFuture(true);
         }
-        return session.bind(SELECT_EVENTS, persistenceId, partition.partitionNr(), fromSequenceNr, end)
-                .thenCompose(this::replayRemainingPagesOrFail)
+        return replayPagesOrFail(partition, fromSequenceNr, end, null)
                 .thenCompose(replayed -> replayRangesOrFail(partition, end + 1, ends));
     }
 
-    private CompletableFuture<Boolean> replayRemainingPagesOrFail(BoundStatement query) {
-        return session.readPage(query, new PageSize((int) Math.min(pageSize.rows(), remaining)))
-                .thenComposeAsync(page -> deliverPageAndContinueOrFail(query, page), session.executor());
+    private CompletableFuture<Boolean> replayPagesOrFail(
+            Tail partition, long from, long to, @Nullable AsyncResultSet previous) {
+        PageSize size = new PageSize((int) Math.min(pageSize.rows(), remaining));
+        return session.events()
+                .readPage(previous, size, SELECT_EVENTS, persistenceId, partition.partitionNr(), from, to)
+                .thenComposeAsync(
+                        page -> {
+                            deliverPage(partition, page);
+                            return !isFull() && page.hasMorePages()
+                                    ? replayPagesOrFail(partition, from, to, page)
+                                    : completedFuture(true);
+                        },
+                        session.executor());
     }
 
     /** Returns whether the replay has reached its limit of events or bytes. */
@@ -176,14 +188,17 @@ final class CassandraReplay {
         return bytesRead;
     }
 
-    private CompletableFuture<Boolean> deliverPageAndContinueOrFail(BoundStatement query, AsyncResultSet page) {
+    private void deliverPage(Tail partition, AsyncResultSet page) {
         int rows = page.remaining();
-        long bytesBefore = bytesRead;
         for (Row row : page.currentPage()) {
             if (isFull()) {
-                return completedFuture(true);
+                return;
             }
-            long sequenceNr = row.getLong("sequence_nr");
+            StoredRow stored = CassandraEventTable.parseRow(row);
+            if (stored == null || !partition.isFinal(stored)) {
+                continue;
+            }
+            long sequenceNr = stored.sequenceNr();
             if (BookkeepingEntries.isWrittenByEntity(
                     row.getInt("serializer_id"), row.getString("serializer_manifest"))) {
                 requireNoMissingEventsBefore(sequenceNr);
@@ -198,12 +213,8 @@ final class CassandraReplay {
             bytesRead += payloadBytes(row);
         }
         if (page.hasMorePages()) {
-            pageSize = PageSize.of(page).nextAfter(rows, bytesRead - bytesBefore);
+            pageSize = PageSize.of(page).nextAfter(rows, page.getExecutionInfo().getResponseSizeInBytes());
         }
-        return !isFull() && page.hasMorePages()
-                ? replayRemainingPagesOrFail(
-                        query.setPagingState(page.getExecutionInfo().getPagingState()))
-                : completedFuture(true);
     }
 
     private static long payloadBytes(Row row) {

@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 /** Finds what is unsafe about a keyspace and its servers. Skips the checks for which the role lacks a permission. */
 final class CassandraRisks {
     private static final Set<String> TABLES_THAT_MAY_EXPIRE = Set.of("news", "news_second");
+    private static final Set<String> TABLES_OF_FENCE = Set.of("event", "takeover");
 
     private CassandraRisks() {}
 
@@ -38,13 +39,22 @@ final class CassandraRisks {
     }
 
     private static CompletableFuture<List<Risk>> checkTables(CqlSession session, String keyspace) {
-        SimpleStatement query =
-                localQuery("SELECT table_name, default_time_to_live FROM system_schema.tables WHERE keyspace_name = '"
+        SimpleStatement query = localQuery(
+                "SELECT table_name, default_time_to_live, read_repair FROM system_schema.tables WHERE keyspace_name = '"
                         + keyspace.toLowerCase(Locale.ROOT) + "'");
         return session.executeAsync(query).toCompletableFuture().thenApply(rows -> {
             Map<String, Integer> lifetimes = new TreeMap<>();
-            rows.currentPage().forEach(row -> lifetimes.put(String.valueOf(row.getString(0)), row.getInt(1)));
             List<Risk> risks = new ArrayList<>();
+            for (Row row : rows.currentPage()) {
+                String table = String.valueOf(row.getString(0));
+                lifetimes.put(table, row.getInt(1));
+                if (TABLES_OF_FENCE.contains(table) && "NONE".equals(row.getString(2))) {
+                    String name = keyspace + "." + table;
+                    risks.add(Risk.unacceptable("the table " + name + " has read_repair = 'NONE', so an event that one"
+                            + " read has returned can vanish; run ALTER TABLE " + name
+                            + " WITH read_repair = 'BLOCKING'"));
+                }
+            }
             if (!lifetimes.containsKey("cluster_record") && !rows.hasMorePages()) {
                 risks.add(Risk.unacceptable("the keyspace [" + keyspace + "] has no cluster_record table, so nodes that"
                         + " restart during a partition could form a second cluster; add it without downtime with:"

@@ -2,6 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.datastax.oss.driver.api.core.ConsistencyLevel;
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.DriverException;
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
@@ -16,9 +17,11 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,10 +30,22 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Creates Muster's Cassandra tables from {@code schema.cql}, and verifies that they exist in the expected version. */
+/** Creates Muster's Cassandra tables from {@code schema-3.cql}, and verifies that they exist in the expected version. */
 public final class CassandraSchema {
-    /** The schema version that this release reads and writes. */
-    static final int VERSION = 2;
+    /** The version of new tables. */
+    static final int VERSION = 3;
+
+    /** The version that the previous release needs, and that stays in use until {@link KeyspaceUpgrade} has run. */
+    static final int PREVIOUS_VERSION = 2;
+
+    /** The columns of the table {@code event} that the previous version lacks, by name. */
+    static final SortedMap<String, String> ADDED_COLUMNS = Collections.unmodifiableSortedMap(new TreeMap<>(Map.of(
+            "writer", "uuid STATIC",
+            "seals", "frozen<map<bigint, bigint>> STATIC",
+            "closed", "bigint STATIC",
+            "released_at", "bigint STATIC",
+            "write_first", "bigint",
+            "write_last", "bigint")));
 
     /** The replication of development keyspaces that a node creates itself. */
     private static final String SINGLE_REPLICA = "{'class': 'SimpleStrategy', 'replication_factor': 1}";
@@ -51,9 +66,9 @@ public final class CassandraSchema {
     /** Returns the commented CQL script that creates the keyspace and tables, suitable for {@code cqlsh}. */
     public static String renderScript(String keyspace, String replication) {
         try (InputStream resource =
-                CassandraSchema.class.getResourceAsStream("/dev/muster/persistence/cassandra/schema.cql")) {
+                CassandraSchema.class.getResourceAsStream("/dev/muster/persistence/cassandra/schema-3.cql")) {
             if (resource == null) {
-                throw new AssertionError("schema.cql is missing from the jar");
+                throw new AssertionError("schema-3.cql is missing from the jar");
             }
             return new String(resource.readAllBytes(), UTF_8)
                     .replace(" ${keyspace} and ${replication} stand for what you choose.", "")
@@ -66,7 +81,7 @@ public final class CassandraSchema {
     }
 
     /**
-     * Creates the keyspace and any missing tables by running {@code schema.cql}. One server coordinates all schema
+     * Creates the keyspace and any missing tables by running {@code schema-3.cql}. One server coordinates all schema
      * changes, so that each sees the previous ones. Rows are written only after the other servers have had time to
      * receive the tables.
      *
@@ -127,6 +142,7 @@ public final class CassandraSchema {
             }
             columnsByTable()
                     .forEach((table, columns) -> columns.stream()
+                            .filter(column -> !(table.equals("event") && isOnlyInVersion3(column)))
                             .filter(column ->
                                     !found.getOrDefault(table, columns).contains(column))
                             .findFirst()
@@ -137,6 +153,25 @@ public final class CassandraSchema {
                             }));
             return true;
         });
+    }
+
+    private static boolean isOnlyInVersion3(String columnAndType) {
+        String name = columnAndType.substring(0, columnAndType.indexOf(' '));
+        return name.equals("part_nr") || ADDED_COLUMNS.containsKey(name);
+    }
+
+    /**
+     * Returns whether a table is known not to exist. A refused query does not show that, because a guardrail's refusal
+     * has the same type.
+     */
+    static CompletableFuture<Boolean> isTableMissing(CqlSession session, String keyspace, String table) {
+        SimpleStatement query = withSchemaTimeout("SELECT table_name FROM system_schema.tables WHERE keyspace_name = '"
+                        + keyspace.toLowerCase(Locale.ROOT) + "' AND table_name = '" + table + "'")
+                .setConsistencyLevel(ConsistencyLevel.LOCAL_ONE)
+                .setIdempotent(true);
+        return session.executeAsync(query)
+                .toCompletableFuture()
+                .handle((rows, unreadable) -> unreadable == null && rows.one() == null);
     }
 
     /** Runs the statements in order, on a server that has just answered a query. */
@@ -151,7 +186,7 @@ public final class CassandraSchema {
         return last;
     }
 
-    private static SimpleStatement withSchemaTimeout(String cql) {
+    static SimpleStatement withSchemaTimeout(String cql) {
         return SimpleStatement.newInstance(cql)
                 .setExecutionProfileName(DriverSettings.PROFILE)
                 .setTimeout(SCHEMA_TIMEOUT);
@@ -165,8 +200,8 @@ public final class CassandraSchema {
         return requireOwnTables(session, settings.keyspace())
                 .thenCompose(checked -> readIdentity(session, settings))
                 .exceptionallyCompose(failure -> {
-                    if (!indicatesMissingTables(failure)) {
-                        Throwable cause = PluginFutures.unwrap(failure);
+                    Throwable cause = PluginFutures.unwrap(failure);
+                    if (!(cause instanceof MissingTablesException)) {
                         return CompletableFuture.failedFuture(
                                 cause instanceof DriverException && !(cause instanceof QueryValidationException)
                                         ? new IllegalStateException(
@@ -191,21 +226,39 @@ public final class CassandraSchema {
                 .setExecutionProfileName(DriverSettings.PROFILE)
                 .setIdempotent(true);
         CompletionStage<AsyncResultSet> rows = session.executeAsync(query);
-        return rows.toCompletableFuture().thenApply(found -> parseIdentity(found.one(), settings.keyspace()));
+        return rows.toCompletableFuture()
+                .exceptionallyCompose(failure -> PluginFutures.unwrap(failure) instanceof InvalidQueryException refusal
+                        ? explainRefusal(session, settings.keyspace(), refusal)
+                                .thenCompose(CompletableFuture::failedFuture)
+                        : CompletableFuture.failedFuture(failure))
+                .thenApply(found -> parseIdentity(found.one(), settings.keyspace()));
+    }
+
+    /** Another process may have created the table since the refusal, which then names it. */
+    private static CompletableFuture<IllegalStateException> explainRefusal(
+            CqlSession session, String keyspace, InvalidQueryException refusal) {
+        return isTableMissing(session, keyspace, "store")
+                .thenApply(isMissing -> isMissing
+                                || String.valueOf(refusal.getMessage()).contains("does not exist")
+                        ? new MissingTablesException()
+                        : new IllegalStateException(
+                                "Cassandra refuses to read " + keyspace + ".store: " + refusal.getMessage(), refusal));
     }
 
     private static StoreIdentity parseIdentity(@Nullable Row row, String keyspace) {
         if (row == null) {
             throw new MissingTablesException();
         }
-        if (row.getInt("version") != VERSION) {
-            throw new IllegalStateException("The tables in the keyspace [" + keyspace + "] have version "
-                    + row.getInt("version") + ", but this release of Muster reads and writes version " + VERSION
-                    + (row.getInt("version") < VERSION
+        int version = row.getInt("version");
+        if (version < PREVIOUS_VERSION || version > VERSION) {
+            throw new IllegalStateException("The tables in the keyspace [" + keyspace + "] have version " + version
+                    + ", but this release of Muster reads and writes versions " + PREVIOUS_VERSION + " and " + VERSION
+                    + (version < VERSION
                             ? "; upgrade them with: ./muster ctl schema --apply"
                             : "; run the release that created them or a later one."));
         }
-        return new StoreIdentity(row.getUuid("identity"), row.getLong("partition_events"), row.getLong("made_second"));
+        return new StoreIdentity(
+                row.getUuid("identity"), row.getLong("partition_events"), row.getLong("made_second"), version);
     }
 
     private static List<String> splitStatements(String script) {
@@ -217,11 +270,6 @@ public final class CassandraSchema {
                 .toList();
     }
 
-    private static boolean indicatesMissingTables(Throwable error) {
-        Throwable cause = PluginFutures.unwrap(error);
-        return cause instanceof InvalidQueryException || cause instanceof MissingTablesException;
-    }
-
-    /** The {@code store} table exists but has no row yet, because another process is still creating the schema. */
+    /** The table {@code store} is missing, or has no row yet because another process is still creating the schema. */
     private static final class MissingTablesException extends IllegalStateException {}
 }

@@ -14,6 +14,7 @@ import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +52,9 @@ final class CassandraSession implements Extension {
     private final QuorumMonitor quorum;
     private final CassandraSessionManager sessions;
     private final RestoreDetector restores;
-    private final PartitionStore partitions = new CassandraPartitionStore(this);
+    private final CassandraEventTable events;
+    private final PartitionStore partitions;
+    private final WriteGrouper grouper;
 
     /** Null if requests do not wait for each other. */
     private final @Nullable RequestLimiter limiter;
@@ -61,7 +64,10 @@ final class CassandraSession implements Extension {
         this.executor = system.dispatcher();
         this.requestTimeout = DriverSettings.requestTimeout(settings.driver());
         this.threads = NodeThreads.of(system);
-        this.quorum = new QuorumMonitor(settings);
+        this.events = new CassandraEventTable(this, settings, threads);
+        this.partitions = new CassandraPartitionStore(this, events, threads);
+        this.grouper = new WriteGrouper(this::execute);
+        this.quorum = new QuorumMonitor(settings, events);
         this.restores = new RestoreDetector(settings.keyspace(), NodeThreads.of(system));
         this.sessions = new CassandraSessionManager(
                 settings,
@@ -80,6 +86,9 @@ final class CassandraSession implements Extension {
         this.executor = shared.executor;
         this.requestTimeout = shared.requestTimeout;
         this.threads = shared.threads;
+        this.events = shared.events;
+        this.partitions = shared.partitions;
+        this.grouper = shared.grouper;
         this.quorum = shared.quorum;
         this.restores = shared.restores;
         this.sessions = shared.sessions;
@@ -94,6 +103,10 @@ final class CassandraSession implements Extension {
     /** Returns a view whose requests pass those that are waiting. */
     CassandraSession withPriority() {
         return new CassandraSession(this);
+    }
+
+    CassandraEventTable events() {
+        return events;
     }
 
     PartitionStore partitions() {
@@ -119,6 +132,12 @@ final class CassandraSession implements Extension {
         return sessions.getOrOpen().thenApply(OpenSession::storeIdentity);
     }
 
+    /** Returns whether a table of the keyspace is known not to exist. */
+    CompletableFuture<Boolean> isTableMissing(String table) {
+        return sessions.getOrOpen()
+                .thenCompose(open -> CassandraSchema.isTableMissing(open.session(), settings.keyspace(), table));
+    }
+
     /** Prepares a statement and binds values to it. Trailing variables without a value stay unset. */
     CompletableFuture<BoundStatement> bind(String cql, @Nullable Object... values) {
         return prepare(cql).thenApply(statement -> statement.bind(values));
@@ -134,9 +153,35 @@ final class CassandraSession implements Extension {
         return bind(cql, values).thenCompose(this::execute);
     }
 
+    /** Executes an idempotent statement for which many others are waiting, ahead of the queued requests. */
+    CompletableFuture<AsyncResultSet> executeWithPriority(Statement<?> statement) {
+        return withPriority().execute(statement);
+    }
+
+    /** Executes a small idempotent write, possibly in one request with others. Completes with true or fails. */
+    CompletableFuture<Boolean> executeGrouped(BoundStatement write) {
+        return executeGrouped(List.of(write));
+    }
+
+    private CompletableFuture<Boolean> executeGrouped(List<BoundStatement> ofOnePartition) {
+        BoundStatement first = ofOnePartition.get(0);
+        return sessions.getOrOpen()
+                .thenCompose(open -> grouper.write(
+                        Arrays.asList(open.replicasOf(first), first.getConsistencyLevel()), ofOnePartition));
+    }
+
+    /** Inserts the rows of a write, and fails with {@link UnknownOutcomeException} if they may have been stored. */
+    CompletableFuture<Boolean> executeProvisional(List<BoundStatement> rows, String persistenceId) {
+        return recordWrite(executeGrouped(rows), () -> "a write to [" + persistenceId + "]");
+    }
+
     /** Executes a query and fetches all its pages. */
     CompletableFuture<List<Row>> queryAllRows(String cql, Object... values) {
-        return execute(cql, values).thenCompose(page -> collectPages(page, new ArrayList<>()));
+        return bind(cql, values).thenCompose(this::queryAllRows);
+    }
+
+    CompletableFuture<List<Row>> queryAllRows(BoundStatement query) {
+        return execute(query).thenCompose(page -> collectPages(page, new ArrayList<>()));
     }
 
     private static CompletableFuture<List<Row>> collectPages(AsyncResultSet page, List<Row> collected) {
@@ -180,10 +225,14 @@ final class CassandraSession implements Extension {
      *     write may have been applied
      */
     CompletableFuture<AsyncResultSet> executeConditional(Statement<?> write, String description) {
+        return recordWrite(
+                executeInProfile(write.setIdempotent(true), DriverSettings.CONDITIONAL_PROFILE), () -> description);
+    }
+
+    private <T> CompletableFuture<T> recordWrite(CompletableFuture<T> write, Supplier<String> description) {
         quorum.onWriteAttempt();
-        return executeInProfile(write.setIdempotent(true), DriverSettings.CONDITIONAL_PROFILE)
-                .thenApply(result -> {
-                    quorum.onConditionalWrite();
+        return write.thenApply(result -> {
+                    quorum.onWrite();
                     restores.onWrite();
                     return result;
                 })
@@ -192,7 +241,7 @@ final class CassandraSession implements Extension {
                     return CompletableFuture.failedFuture(
                             CassandraFailures.isDefinitelyNotWritten(cause)
                                     ? cause
-                                    : new UnknownOutcomeException(description, cause));
+                                    : new UnknownOutcomeException(description.get(), cause));
                 });
     }
 

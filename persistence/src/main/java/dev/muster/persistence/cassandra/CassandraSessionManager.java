@@ -210,11 +210,8 @@ final class CassandraSessionManager {
      * have state.
      */
     private CompletableFuture<OpenSession> openSuccessor(OpenSession oldSession) {
-        CassandraSettings existing = new CassandraSettings(
-                settings.keyspace(),
-                CassandraSettings.Schema.REQUIRED,
-                settings.staleWritesFoundAtRecovery(),
-                settings.driver());
+        CassandraSettings existing =
+                new CassandraSettings(settings.keyspace(), CassandraSettings.Schema.REQUIRED, settings.driver());
         return DriverSessions.open(threads, existing, logins).thenCompose(newSession -> {
             if (!newSession
                     .storeIdentity()

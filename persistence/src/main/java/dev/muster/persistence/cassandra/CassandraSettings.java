@@ -2,10 +2,6 @@ package dev.muster.persistence.cassandra;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
-import java.util.Collections;
-import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * The settings of the Cassandra store for one actor system, read from {@code muster.persistence.cassandra}. Contact
@@ -14,13 +10,9 @@ import java.util.TreeSet;
  * @param keyspace the keyspace that contains the tables: 1 to 48 letters, digits and underscores, starting with a
  *     letter. Key {@code keyspace}, default {@code muster}
  * @param schema whether the tables must already exist. Key {@code schema}, default {@code required}
- * @param staleWritesFoundAtRecovery the entity types whose writes skip the fence check, or {@code *} for all types.
- *     Such writes are faster, but a stale owner's write is accepted and is detected only by the next recovery. Key
- *     {@code stale-writes-found-at-recovery}, empty by default
  * @param driver the driver's configuration, relative to {@code datastax-java-driver}
  */
-public record CassandraSettings(
-        String keyspace, Schema schema, SortedSet<String> staleWritesFoundAtRecovery, Config driver) {
+public record CassandraSettings(String keyspace, Schema schema, Config driver) {
 
     private static final String ROOT = "muster.persistence.cassandra";
 
@@ -36,7 +28,7 @@ public record CassandraSettings(
     }
 
     /**
-     * Validates the settings and copies the set.
+     * Validates the settings.
      *
      * @throws IllegalArgumentException if a value is invalid; the message names its key
      */
@@ -46,7 +38,6 @@ public record CassandraSettings(
                     + ".keyspace must be 1 to 48 letters, digits and underscores, a letter first, was \"" + keyspace
                     + "\"");
         }
-        staleWritesFoundAtRecovery = Collections.unmodifiableSortedSet(new TreeSet<>(staleWritesFoundAtRecovery));
         DriverSettings.validate(driver);
         if (schema == Schema.CREATED && !DriverSettings.isLoopbackOnly(driver)) {
             throw new IllegalArgumentException(
@@ -63,23 +54,13 @@ public record CassandraSettings(
     public static CassandraSettings from(Config config) {
         try {
             Config cassandra = config.getConfig(ROOT);
-            List<String> types = cassandra.getStringList("stale-writes-found-at-recovery");
             return new CassandraSettings(
                     cassandra.getString("keyspace"),
                     parseSchemaMode(cassandra.getString("schema")),
-                    new TreeSet<>(types),
                     config.getConfig(DriverSettings.ROOT));
         } catch (ConfigException unreadable) {
             throw new IllegalArgumentException(String.valueOf(unreadable.getMessage()), unreadable);
         }
-    }
-
-    /**
-     * Returns whether every write of an entity type checks the fence, which is true unless
-     * {@link #staleWritesFoundAtRecovery} covers the type.
-     */
-    public boolean isEachWriteFenced(String type) {
-        return !staleWritesFoundAtRecovery.contains(type) && !staleWritesFoundAtRecovery.contains("*");
     }
 
     private static Schema parseSchemaMode(String name) {

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.store.SerializedValue;
@@ -24,8 +23,7 @@ import org.apache.pekko.serialization.Serialization;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots in Cassandra. For types listed in {@code stale-writes-found-at-recovery}, a stale owner's snapshot can
- * hide events that the new owner stored under the same numbers.
+ * The snapshots in Cassandra.
  *
  * <p>Cassandra resolves conflicts by write time, and the clocks of nodes may differ, so no outcome here depends on a
  * clock. Erasing an entity leaves a tombstone that is later than any write. Other deletions may be followed by a
@@ -111,9 +109,7 @@ final class CassandraSnapshots implements Snapshots {
                 .thenApply(store -> new FencedLog(
                         JournalGenerations.journalOfSnapshot(snapshotId),
                         session.partitions(),
-                        store.eventsPerPartition(),
-                        FencingMode.EVERY_WRITE,
-                        () -> {}))
+                        store.eventsPerPartition()))
                 // The first search avoids looking for the partition of a number that the journal has never reached.
                 .thenCompose(log -> log.readDeletionWatermark(1)
                         .thenCompose(deletedTo -> deletedTo > sequenceNr

@@ -4,8 +4,6 @@ import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
-import dev.muster.persistence.cassandra.FencedLog.Tail;
 import dev.muster.persistence.cassandra.index.CassandraOffset;
 import dev.muster.persistence.cassandra.index.EventIndex.SecondsPage;
 import dev.muster.persistence.cassandra.index.IndexEntry;
@@ -27,7 +25,7 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
- * Implements {@link StoreReader} with plain, unfenced queries. It reads the events of a type through a
+ * Implements {@link StoreReader} without acquiring a fence. It reads the events of a type through a
  * {@link IndexFollower}, like any other reader of the event log.
  */
 public final class CassandraStoreReader extends StoreReader implements SelectiveEventReader {
@@ -83,20 +81,9 @@ public final class CassandraStoreReader extends StoreReader implements Selective
                 .map(newest -> CassandraSnapshots.toSelectedSnapshot(serialization, persistenceId, newest));
     }
 
-    /**
-     * Returns the highest sequence number of an id. It queries the event rows as well as the number recorded in the
-     * partition's static columns, because writes that skip the ownership check do not update those columns.
-     */
     @Override
     public long readHighestSequenceNr(String persistenceId) {
-        return readHighestSequenceNr(persistenceId, await(openLog(persistenceId).findLastPartition(1)));
-    }
-
-    private long readHighestSequenceNr(String persistenceId, Tail last) {
-        return Math.max(
-                last.highestSequenceNr(),
-                await(partitions.readHighestSequenceNr(
-                        new PartitionStore.PartitionKey(persistenceId, last.partitionNr()), last.highestSequenceNr())));
+        return await(openLog(persistenceId).findAllWrites(1)).highestSequenceNr();
     }
 
     /**
@@ -108,10 +95,8 @@ public final class CassandraStoreReader extends StoreReader implements Selective
     public void replay(
             String persistenceId, long fromSequenceNr, long toSequenceNr, Consumer<PersistentRepr> consumer) {
         FencedLog log = openLog(persistenceId);
-        Tail last = await(log.findLastPartition(fromSequenceNr));
-        long to = toSequenceNr <= last.highestSequenceNr()
-                ? toSequenceNr
-                : Math.min(toSequenceNr, readHighestSequenceNr(persistenceId, last));
+        Tail last = await(log.findAllWrites(fromSequenceNr));
+        long to = Math.min(toSequenceNr, last.highestSequenceNr());
         AtomicLong next = new AtomicLong(Math.max(fromSequenceNr, last.head().deletedTo() + 1));
         replayUndeleted(log, last, next.get(), to, event -> {
             if (next.compareAndSet(event.sequenceNr(), event.sequenceNr() + 1)) {
@@ -121,7 +106,7 @@ public final class CassandraStoreReader extends StoreReader implements Selective
         if (next.get() <= to) {
             await(partitions.readHeadSerially(
                     new PartitionStore.PartitionKey(persistenceId, await(log.findPartitionNumber(next.get())))));
-            replayUndeleted(log, await(log.findLastPartition(next.get())), next.get(), to, consumer);
+            replayUndeleted(log, await(log.findFinalWrites(next.get())), next.get(), to, consumer);
         }
     }
 
@@ -133,7 +118,7 @@ public final class CassandraStoreReader extends StoreReader implements Selective
 
     private FencedLog openLog(String persistenceId) {
         long partitionEvents = await(session.storeIdentity()).eventsPerPartition();
-        return new FencedLog(persistenceId, partitions, partitionEvents, FencingMode.EVERY_WRITE, () -> {});
+        return new FencedLog(persistenceId, partitions, partitionEvents);
     }
 
     @Override

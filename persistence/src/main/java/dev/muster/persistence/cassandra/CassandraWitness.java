@@ -1,13 +1,16 @@
 package dev.muster.persistence.cassandra;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.datastax.oss.driver.api.core.ConsistencyLevel;
 import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
+import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.Witness;
+import dev.muster.membership.swim.MembershipView;
 import dev.muster.persistence.plugin.NodeListFormat;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.util.TreeSet;
@@ -15,6 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.ClusterActorRefProvider;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -30,21 +36,44 @@ public final class CassandraWitness implements Witness {
     private static final String WRITE = "UPDATE ${keyspace}.cluster_record"
             + " SET revision = ?, cluster_id = ?, voters = ?, removed = ? WHERE name = ? IF revision = ?";
 
+    private static final String ADD_NODE = "INSERT INTO ${keyspace}.store (name, made_second) VALUES (?, ?)";
+
     private final CassandraSession session;
     private final String clusterName;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
+    /** This node, until the store knows that it can use tables of version 3. Null in a command. */
+    private volatile @Nullable NodeId unlistedNode;
+
     public CassandraWitness(ClassicActorSystemProvider system, String clusterName) {
         this.session = CassandraSession.of(system).withPriority();
         this.clusterName = clusterName;
+        ExtendedActorSystem extended = (ExtendedActorSystem) system.classicSystem();
+        this.unlistedNode = extended.provider() instanceof ClusterActorRefProvider
+                ? MembershipView.toNodeId(Cluster.get(extended).selfUniqueAddress())
+                : null;
     }
 
     @Override
     public CompletionStage<ClusterRecord> read() {
-        return session.bind(READ, clusterName)
+        return listNodeForUpgrade()
+                .thenCompose(listed -> session.bind(READ, clusterName))
                 .thenCompose(query -> session.execute(query.setConsistencyLevel(ConsistencyLevel.SERIAL)))
                 .thenApply(rows -> parseRecord(rows.one()))
                 .exceptionallyCompose(this::handleMissingTable);
+    }
+
+    /** A node reads the record before it becomes a voter, so {@link KeyspaceUpgrade} finds a row for each new one. */
+    private CompletableFuture<?> listNodeForUpgrade() {
+        NodeId node = unlistedNode;
+        return node == null
+                ? completedFuture(true)
+                : session.storeIdentity()
+                        .thenCompose(store -> store.version() == CassandraSchema.VERSION
+                                ? completedFuture(true)
+                                : session.execute(ADD_NODE, KeyspaceUpgrade.rowOf(node), node.uid())
+                                        .thenApply(added -> true))
+                        .thenRun(() -> unlistedNode = null);
     }
 
     private static ClusterRecord parseRecord(@Nullable Row row) {
@@ -68,9 +97,14 @@ public final class CassandraWitness implements Witness {
      */
     private CompletableFuture<ClusterRecord> handleMissingTable(Throwable failure) {
         Throwable cause = PluginFutures.unwrap(failure);
-        if (!(cause instanceof InvalidQueryException)) {
-            return CompletableFuture.failedFuture(cause);
-        }
+        CompletableFuture<Boolean> isMissing = cause instanceof InvalidQueryException
+                ? session.isTableMissing("cluster_record")
+                : completedFuture(false);
+        return isMissing.thenCompose(
+                isConfirmed -> isConfirmed ? completedFuture(warnAboutMissingTable()) : failedFuture(cause));
+    }
+
+    private ClusterRecord warnAboutMissingTable() {
         if (!hasWarned.getAndSet(true)) {
             LOG.warn(
                     "The keyspace [{}] has no cluster_record table, so nodes that restart during a "
@@ -78,7 +112,7 @@ public final class CassandraWitness implements Witness {
                             + "ctl schema --apply",
                     session.settings().keyspace());
         }
-        return completedFuture(ClusterRecord.UNKEPT);
+        return ClusterRecord.UNKEPT;
     }
 
     /** A rejected write returns only the compared column, so the full record is read afterward. */

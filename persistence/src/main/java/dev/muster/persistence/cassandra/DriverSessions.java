@@ -8,6 +8,11 @@ import com.datastax.oss.driver.internal.core.config.typesafe.DefaultDriverConfig
 import com.typesafe.config.Config;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.plugin.PluginFutures;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -17,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Opens Cassandra driver sessions, and turns connection failures into messages for operators. */
 public final class DriverSessions {
@@ -32,8 +38,10 @@ public final class DriverSessions {
         return open(driver, new CassandraLogins());
     }
 
+    /** Blocks while it resolves the contact points. */
     private static CompletableFuture<CqlSession> open(Config driver, CassandraLogins logins) {
         return logins.sessionBuilder()
+                .addContactPoints(resolveNamesOfSeveralServers(driver))
                 .withConfigLoader(new DefaultDriverConfigLoader(() -> DriverSettings.effectiveConfig(driver), false))
                 .withClassLoader(DriverSessions.class.getClassLoader())
                 .buildAsync()
@@ -43,10 +51,34 @@ public final class DriverSessions {
                 .thenCompose(session -> closeOnFailure(session, requireDatacenter(session, driver)));
     }
 
+    /**
+     * The driver resolves a name anew for each connection, but tries only its first address. That of a headless service
+     * may belong to a server that is down.
+     */
+    private static List<InetSocketAddress> resolveNamesOfSeveralServers(Config driver) {
+        List<InetSocketAddress> servers = new ArrayList<>();
+        for (String contact : DriverSettings.contactPoints(driver)) {
+            int separator = contact.lastIndexOf(':');
+            int port = Integer.parseInt(contact.substring(separator + 1));
+            try {
+                Stream.of(InetAddress.getAllByName(contact.substring(0, separator)))
+                        .skip(1)
+                        .forEach(address -> servers.add(new InetSocketAddress(address, port)));
+            } catch (UnknownHostException unknown) {
+                // The driver tries the name again, and reports it if no other server responds.
+            }
+        }
+        return servers;
+    }
+
     /** Opens a session and verifies that the tables exist, creating them if the settings allow it. */
     static CompletableFuture<OpenSession> open(
             NodeThreads threads, CassandraSettings settings, CassandraLogins logins) {
-        return open(settings.driver(), logins)
+        return CompletableFuture.supplyAsync(
+                        () -> open(settings.driver(), logins),
+                        opening -> threads.newThread("muster-cassandra-connect", opening)
+                                .start())
+                .thenCompose(opening -> opening)
                 .thenCompose(session -> closeOnFailure(
                         session,
                         CassandraSchema.verifyOrCreate(session, settings)

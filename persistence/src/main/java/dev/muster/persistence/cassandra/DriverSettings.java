@@ -172,10 +172,10 @@ public final class DriverSettings {
     }
 
     /**
-     * Returns the weakest non-serial consistency level at which a successful read proves that enough replicas are
-     * available for a conditional write.
+     * Returns the weakest non-serial consistency level whose quorums overlap wherever those of a conditional write do.
+     * A read at this level also proves that enough replicas are available for one.
      */
-    static ConsistencyLevel consistencyForQuorumProbe(Config driver) {
+    static ConsistencyLevel consistencyOfFence(Config driver) {
         ConsistencyLevel commit = DefaultConsistencyLevel.valueOf(driver.getString(REQUEST_PREFIX + "consistency"));
         boolean isPaxosGlobal =
                 driver.getString(REQUEST_PREFIX + "serial-consistency").equals("SERIAL");

@@ -2,12 +2,9 @@ package dev.muster.persistence.cassandra;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.muster.persistence.cassandra.FencedLog.Head;
-import dev.muster.persistence.cassandra.PartitionStore.HeadUpdate;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.cassandra.index.IndexEntry;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
@@ -34,7 +31,9 @@ final class ErasureMarks {
     /** Returns the head with which an erasure replaces that of the last partition. */
     Head mark(Head head, long endSequenceNr) {
         boolean staysInPartition = endSequenceNr / eventsPerPartition == head.highestSequenceNr() / eventsPerPartition;
-        return new Head(head.epoch(), endSequenceNr, staysInPartition ? endSequenceNr : head.openedAt(), endSequenceNr);
+        return head.withHighestSequenceNr(endSequenceNr)
+                .withOpenedAt(staysInPartition ? endSequenceNr : head.openedAt())
+                .withDeletedTo(endSequenceNr);
     }
 
     /** Returns whether an erasure has filled a partition. */
@@ -78,9 +77,8 @@ final class ErasureMarks {
                 return completedFuture(head.openedAt() >= endSequenceNr
                         || (isFilledByErasure(partition.partitionNr(), head) && head.deletedTo() == endSequenceNr));
             }
-            CompletableFuture<?> revoked = wait.isOverdue()
-                    ? partitions.compareAndSet(new HeadUpdate(partition, head, head.withNextEpoch(), List.of()))
-                    : completedFuture(true);
+            CompletableFuture<?> revoked =
+                    wait.isOverdue() ? new Epochs(partitions).seal(partition, head) : completedFuture(true);
             return revoked.thenCompose(attempted -> wait.pause())
                     .thenCompose(paused -> awaitOutcome(highestSequenceNr, endSequenceNr, isWritersEpoch, wait));
         });

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.cassandra.ErasureStore.Job;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.plugin.PluginFutures;
@@ -80,8 +79,7 @@ final class ErasureProtocol {
 
     /** Finishes or drops the jobs of a listed erasure. Waits up to {@link WriterWait#MAX_WAIT} for their owner. */
     CompletableFuture<?> finish(Unfinished erasure, long eventsPerPartition) {
-        FencedLog log = new FencedLog(
-                erasure.persistenceId(), partitions, eventsPerPartition, FencingMode.EVERY_WRITE, () -> {});
+        FencedLog log = new FencedLog(erasure.persistenceId(), partitions, eventsPerPartition);
         return store.readJobs(erasure.startedAt().getEpochSecond(), erasure.persistenceId(), erasure.endSequenceNr())
                 .thenCompose(jobs -> CompletableFuture.allOf(
                         jobs.stream().map(job -> finish(job, log)).toArray(CompletableFuture<?>[]::new)));

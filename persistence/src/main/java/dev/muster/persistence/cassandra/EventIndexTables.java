@@ -115,13 +115,13 @@ final class EventIndexTables implements EventIndex {
                         (entryAdded, secondAdded) -> true);
     }
 
-    private CompletableFuture<AsyncResultSet> insert(String cql, String ttlClause, long second, Object... values) {
+    private CompletableFuture<Boolean> insert(String cql, String ttlClause, long second, Object... values) {
         if (timeToLive == null) {
-            return session.execute(cql, values);
+            return session.bind(cql, values).thenCompose(session::executeGrouped);
         }
         Object[] withTtl = Arrays.copyOf(values, values.length + 1);
         withTtl[values.length] = Math.toIntExact(timeToLive.apply(second).toSeconds());
-        return session.execute(cql + ttlClause, withTtl);
+        return session.bind(cql + ttlClause, withTtl).thenCompose(session::executeGrouped);
     }
 
     private CompletableFuture<Boolean> markSecondNonEmptyOrFail(String type, long second) {

@@ -6,30 +6,37 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.UnknownOutcomeException;
-import dev.muster.persistence.cassandra.FencedLog.Head;
 import dev.muster.persistence.cassandra.PartitionStore.HeadUpdate;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.PartitionStore.UpdateResult;
 import dev.muster.persistence.plugin.LostWritesException;
+import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedEvent;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The fenced event log of one persistence id, as seen by one journal. Operations run one at a time, in submission
  * order. Thread safe.
  *
  * <p>The events are split into partitions by sequence number. Each partition has a {@link Head} that holds the fence
- * epoch and the highest sequence number. A fenced write compares and replaces the head, and inserts its events in the
- * same transaction. Recovery acquires the fence by incrementing the epoch, which makes the previous owner's next
+ * epoch and the highest sequence number. A conditional write compares and replaces the head, and inserts its events in
+ * the same transaction. Recovery acquires the fence by incrementing the epoch, which makes the previous owner's next
  * comparison fail.
+ *
+ * <p>In tables of version 3, a write that simply continues its partition is <i>provisional</i> instead: it leaves the
+ * head alone ({@link ProvisionalWriter}), and whoever ends the epoch first finds its last write ({@link Epochs}).
  *
  * <p>The highest stored sequence number alone determines the last partition, and the owner is the journal that holds
  * the epoch in that partition's head. A full partition never changes again, because its head no longer matches what any
@@ -38,26 +45,15 @@ import java.util.function.UnaryOperator;
  */
 final class FencedLog {
     /**
-     * The maximum number of retries of a conditional update. All attempts together must take less than the circuit
+     * The maximum number of retries of a write. All attempts together must take less than the circuit
      * breaker's call timeout.
      */
-    private static final int MAX_RETRIES = 2;
-
-    /** Determines when the fence is checked. */
-    enum FencingMode {
-        /** Every write checks the fence, and is rejected if another journal holds it. */
-        EVERY_WRITE,
-        /**
-         * Only recovery and the opening of a partition check the fence. A stale writer's events are detected by the
-         * next recovery.
-         */
-        AT_RECOVERY
-    }
+    static final int MAX_RETRIES = 2;
 
     private final String persistenceId;
     private final PartitionStore partitions;
     private final long eventsPerPartition;
-    private final FencingMode fencingMode;
+    private final Epochs epochs;
     private final Runnable onUnknownOutcome;
     private final Predicate<LostWritesException> reportLoss;
     private final GenerationSearch generations;
@@ -69,21 +65,18 @@ final class FencedLog {
     /** The cached state of the last partition. It is updated by only one operation at a time. */
     private volatile Tail tail = Tail.NEW;
 
-    /** Creates a log that is used only for reading, and therefore needs no callback for reporting lost writes. */
-    FencedLog(
-            String persistenceId,
-            PartitionStore partitions,
-            long eventsPerPartition,
-            FencingMode fencingMode,
-            Runnable onUnknownOutcome) {
-        this(
-                persistenceId,
-                partitions,
-                eventsPerPartition,
-                Erasure.GENERATION_SPAN,
-                fencingMode,
-                onUnknownOutcome,
-                loss -> false);
+    /**
+     * Null while all writes are conditional. A failed operation ends provisional writes until the next recovery, because
+     * its update may still be applied, and only a conditional write rules that out.
+     */
+    private volatile @Nullable ProvisionalWriter provisionalWriter;
+
+    /** Whether this epoch may have rows that the log has not acknowledged. It must then write nothing more. */
+    private volatile boolean needsRecovery;
+
+    /** Creates a log that is used only for reading, and therefore needs no callbacks. */
+    FencedLog(String persistenceId, PartitionStore partitions, long eventsPerPartition) {
+        this(persistenceId, partitions, eventsPerPartition, Erasure.GENERATION_SPAN, () -> {}, loss -> false);
     }
 
     /**
@@ -99,13 +92,12 @@ final class FencedLog {
             PartitionStore partitions,
             long eventsPerPartition,
             long generationSpan,
-            FencingMode fencingMode,
             Runnable onUnknownOutcome,
             Predicate<LostWritesException> reportLoss) {
         this.persistenceId = persistenceId;
         this.partitions = partitions;
         this.eventsPerPartition = eventsPerPartition;
-        this.fencingMode = fencingMode;
+        this.epochs = new Epochs(partitions);
         this.onUnknownOutcome = onUnknownOutcome;
         this.reportLoss = reportLoss;
         this.generations = new GenerationSearch(
@@ -124,14 +116,6 @@ final class FencedLog {
         return erasureMarks;
     }
 
-    /**
-     * Returns whether every write checks that this journal still owns the persistence id. Only then does a missing
-     * sequence number prove that the store has lost an event.
-     */
-    boolean isEveryWriteFenced() {
-        return fencingMode == FencingMode.EVERY_WRITE;
-    }
-
     /** Returns this journal's cached view of the last partition. */
     Tail cachedLastPartition() {
         return tail;
@@ -146,12 +130,35 @@ final class FencedLog {
     CompletableFuture<Long> acquireFence(long fromSequenceNr) {
         return runSequentially(() -> findPartition(fromSequenceNr)
                 .thenCompose(this::skipPartitionsOfErasedHistory)
-                .thenCompose(start -> acquireFenceFrom(start.partitionNr(), start.head(), Head.NONE))
+                .thenCompose(start -> partitions.ownTakeovers().thenCompose(takeovers -> {
+                    provisionalWriter = takeovers
+                            .map(counter -> new ProvisionalWriter(partitions, counter, onUnknownOutcome))
+                            .orElse(null);
+                    return acquireFenceFrom(start.partitionNr(), start.head(), Head.NONE);
+                }))
                 .thenCompose(this::passLostPartition)
                 .thenApply(acquired -> {
                     tail = acquired;
+                    needsRecovery = false;
                     return acquired.highestSequenceNr();
                 }));
+    }
+
+    /**
+     * Gives up the fence after the operations in progress, so that the next owner need not take it over, which would
+     * cost every entity of this process a read. It is safe to skip this call, or to ignore its failure.
+     */
+    CompletableFuture<Boolean> release() {
+        return runSequentially(() -> {
+            if (provisionalWriter == null) {
+                return completedFuture(false);
+            }
+            provisionalWriter = null;
+            needsRecovery = true;
+            return partitions
+                    .markReleased(partitionKey(tail.partitionNr()), tail.head().epoch(), tail.highestSequenceNr())
+                    .thenApply(marked -> true);
+        });
     }
 
     /**
@@ -168,7 +175,7 @@ final class FencedLog {
      */
     CompletableFuture<Boolean> writeOrFail(
             List<SerializedEvent> events, LongFunction<CompletableFuture<?>> beforeWrite) {
-        return runSequentially(() -> {
+        return runAsOwner(() -> {
             long first = events.get(0).sequenceNr();
             if (first <= tail.highestSequenceNr()) {
                 return failedFuture(new IllegalStateException("The write to [" + persistenceId
@@ -191,8 +198,7 @@ final class FencedLog {
      * if the entity has recovered from a snapshot of events that the journal has lost.
      */
     private boolean skipsSequenceNumbers(SerializedEvent first) {
-        return isEveryWriteFenced()
-                && tail.head().epoch() > 0
+        return tail.head().epoch() > 0
                 && first.sequenceNr() > tail.highestSequenceNr() + 1
                 && BookkeepingEntries.isWrittenByEntity(
                         first.payload().serializerId(), first.payload().manifest());
@@ -214,7 +220,7 @@ final class FencedLog {
      */
     CompletableFuture<Boolean> deleteUpToOrFail(
             long toSequenceNr, Function<ErasureAttempt, CompletableFuture<?>> beforeErasure) {
-        return runSequentially(() -> {
+        return runAsOwner(() -> {
             if (toSequenceNr > tail.highestSequenceNr() && toSequenceNr < Long.MAX_VALUE) {
                 return eraseHistoryAndAdvanceToOrFail(toSequenceNr, beforeErasure);
             }
@@ -355,6 +361,29 @@ final class FencedLog {
                 });
     }
 
+    /** Like {@link #findLastPartition}, but includes the provisional writes that are final. */
+    CompletableFuture<Tail> findFinalWrites(long sequenceNr) {
+        return findLastPartition(sequenceNr)
+                .thenCompose(last -> isPartitionFull(last.partitionNr(), last.head())
+                        ? completedFuture(last)
+                        : epochs.findFinalWrites(partitionKey(last.partitionNr()), last.head()));
+    }
+
+    /** Like {@link #findFinalWrites}, but also includes the rows that an earlier release wrote without the fence. */
+    CompletableFuture<Tail> findAllWrites(long sequenceNr) {
+        return findFinalWrites(sequenceNr)
+                .thenCompose(last -> last.head().writer() == null
+                        ? epochs.findUnfencedWrites(partitionKey(last.partitionNr()), last.head())
+                        : completedFuture(last));
+    }
+
+    /** Returns the partition that contains an event, which is {@code last} or an earlier one. */
+    CompletableFuture<Tail> findPartitionUpTo(Tail last, long sequenceNr) {
+        return sequenceNr > last.head().openedAt()
+                ? completedFuture(last)
+                : findPartition(sequenceNr).thenApply(found -> found.partitionNr() < last.partitionNr() ? found : last);
+    }
+
     /**
      * Makes one attempt to lock out the writer recorded in {@code observed} by incrementing the fence epoch, so that a
      * write which it has begun can no longer succeed. Changes nothing if the partition has been updated since it was
@@ -362,14 +391,17 @@ final class FencedLog {
      */
     CompletableFuture<UpdateResult> revokeFence(Tail observed) {
         Head head = observed.head();
-        return applyFenceUpdate(
-                isPartitionFull(observed.partitionNr(), head)
-                        ? newUpdate(
-                                head.highestSequenceNr() / eventsPerPartition,
-                                Head.NONE,
-                                head.nextPartitionHead().withNextEpoch(),
-                                List.of())
-                        : newUpdate(observed.partitionNr(), head, head.withNextEpoch(), List.of()));
+        if (!isPartitionFull(observed.partitionNr(), head)) {
+            return epochs.seal(partitionKey(observed.partitionNr()), head)
+                    .thenCompose(UpdateResult::requireKnownOutcome);
+        }
+        return applyFenceUpdate(newUpdate(
+                head.highestSequenceNr() / eventsPerPartition, Head.NONE, openWithNextEpoch(head), List.of()));
+    }
+
+    /** Returns the first head of the partition after a full one, for a new epoch that has no writer yet. */
+    private static Head openWithNextEpoch(Head full) {
+        return full.nextPartitionHead().withWriter(null).nextEpochAfter(full.highestSequenceNr());
     }
 
     /**
@@ -432,22 +464,44 @@ final class FencedLog {
      * Walks to the last partition and increments its epoch. Retries after losing a race; every lost round means that
      * another writer made progress.
      */
-    private CompletableFuture<Tail> acquireFenceFrom(long partitionNr, Head stored, Head initialHead) {
+    private CompletableFuture<Tail> acquireFenceFrom(long partitionNr, Head stored, Head previousPartition) {
         if (isPartitionFull(partitionNr, stored)) {
             return partitions
                     .readHeadSerially(partitionKey(partitionNr))
                     .thenCompose(this::acquireFenceInNextPartition);
         }
-        Head acquired = (stored.equals(Head.NONE) ? initialHead : stored).withNextEpoch();
-        return applyFenceUpdate(newUpdate(partitionNr, stored, acquired, List.of()))
-                .thenCompose(result -> {
-                    if (!result.isApplied()) {
-                        return acquireFenceFrom(partitionNr, result.currentHead(), initialHead);
-                    }
-                    return stored.equals(Head.NONE)
+        CompletableFuture<Head> nextEpoch = stored.equals(Head.NONE)
+                ? openPartition(partitionNr, previousPartition)
+                : epochs.close(partitionKey(partitionNr), stored);
+        return nextEpoch.thenCompose(next -> {
+            ProvisionalWriter writer = provisionalWriter;
+            boolean isFull = isPartitionFull(partitionNr, next);
+            Head acquired = writer == null || isFull ? next : next.withWriter(writer.id());
+            return applyFenceUpdate(newUpdate(partitionNr, stored, acquired, List.of()))
+                    .thenCompose(result -> result.isApplied() && !isFull
                             ? completedFuture(Tail.of(partitionNr, acquired))
-                            : advanceHeadOverUnfencedEvents(partitionNr, acquired);
-                });
+                            : acquireFenceFrom(partitionNr, result.currentHead(), previousPartition));
+        });
+    }
+
+    /**
+     * Returns the first head of a partition. Provisional rows without a head show that the store has lost the head while
+     * its writer continued. The new head then covers those rows, so that the replay reports the missing events.
+     */
+    private CompletableFuture<Head> openPartition(long partitionNr, Head previousPartition) {
+        Head opened = openWithNextEpoch(previousPartition);
+        AtomicReference<Head> head = new AtomicReference<>(opened);
+        return provisionalWriter == null
+                ? completedFuture(opened)
+                : partitions
+                        .readRowsDescending(partitionKey(partitionNr), opened.highestSequenceNr(), row -> {
+                            if (row.isProvisional()) {
+                                long epoch = Math.max(opened.epoch(), row.epoch() + 1);
+                                head.set(new Head(epoch, row.writeLast(), opened.openedAt(), opened.deletedTo()));
+                            }
+                            return false;
+                        })
+                        .thenApply(read -> head.get());
     }
 
     /**
@@ -481,29 +535,7 @@ final class FencedLog {
 
     private CompletableFuture<Tail> acquireFenceInNextPartition(Head full) {
         long next = full.highestSequenceNr() / eventsPerPartition;
-        return partitions
-                .readHead(partitionKey(next))
-                .thenCompose(head -> acquireFenceFrom(next, head, full.nextPartitionHead()));
-    }
-
-    /**
-     * Raises the partition's recorded highest sequence number to that of its last event row. The two differ if events
-     * were written while the entity type was configured to skip the ownership check, because such writes only insert
-     * rows.
-     */
-    private CompletableFuture<Tail> advanceHeadOverUnfencedEvents(long partitionNr, Head acquired) {
-        CompletableFuture<Long> lastRow =
-                partitions.readHighestSequenceNr(partitionKey(partitionNr), acquired.highestSequenceNr());
-        return lastRow.thenCompose(last -> {
-            if (last <= acquired.highestSequenceNr()) {
-                return completedFuture(Tail.of(partitionNr, acquired));
-            }
-            Head known = acquired.withHighestSequenceNr(last);
-            return applyFenceUpdate(newUpdate(partitionNr, acquired, known, List.of()))
-                    .thenCompose(result -> result.isApplied() && !isPartitionFull(partitionNr, known)
-                            ? completedFuture(Tail.of(partitionNr, known))
-                            : acquireFenceFrom(partitionNr, result.currentHead(), Head.NONE));
-        });
+        return partitions.readHead(partitionKey(next)).thenCompose(head -> acquireFenceFrom(next, head, full));
     }
 
     /**
@@ -511,27 +543,48 @@ final class FencedLog {
      * unknown. That is safe, because the next recovery acquires a higher fence epoch.
      */
     private CompletableFuture<UpdateResult> applyFenceUpdate(HeadUpdate update) {
-        return partitions.compareAndSet(update).thenCompose(result -> {
-            UnknownOutcomeException unknownOutcome = result.unknownOutcome();
-            return unknownOutcome == null ? completedFuture(result) : failedFuture(unknownOutcome);
-        });
+        return partitions.compareAndSet(update).thenCompose(UpdateResult::requireKnownOutcome);
     }
 
+    /**
+     * A write is conditional if it opens a partition or skips numbers. So is one that reaches a generation's end,
+     * because an erasure would not delete its rows if a seal voided them.
+     */
     private CompletableFuture<Boolean> appendOrFail(List<SerializedEvent> events) {
+        long highest = tail.highestSequenceNr();
         long last = events.get(events.size() - 1).sequenceNr();
-        boolean isSamePartition = tail.highestSequenceNr() / eventsPerPartition == tail.partitionNr();
-        if (isSamePartition
-                && fencingMode == FencingMode.AT_RECOVERY
-                && tail.head().epoch() > 0) {
-            return partitions
-                    .insertUnfencedOrFail(
-                            partitionKey(tail.partitionNr()), tail.head().epoch(), events)
-                    .thenApply(added -> {
-                        tail = tail.withHighestSequenceNr(last);
-                        return true;
-                    });
-        }
-        return updateLastPartitionOrFail(head -> head.withHighestSequenceNr(last), events);
+        ProvisionalWriter writer = provisionalWriter;
+        boolean continuesPartition = highest / eventsPerPartition == tail.partitionNr()
+                && last == highest + events.size()
+                && highest / generationSpan == last / generationSpan;
+        return writer != null && continuesPartition
+                ? appendProvisionallyOrFail(writer, events, last)
+                : updateLastPartitionOrFail(head -> head.withHighestSequenceNr(last), events);
+    }
+
+    private CompletableFuture<Boolean> appendProvisionallyOrFail(
+            ProvisionalWriter writer, List<SerializedEvent> events, long last) {
+        PartitionKey partition = partitionKey(tail.partitionNr());
+        long epoch = tail.head().epoch();
+        return writer.write(partition, epoch, events)
+                .whenComplete((laterHead, failure) -> needsRecovery = failure == null
+                        ? laterHead.isPresent()
+                        : PluginFutures.unwrap(failure) instanceof UnknownOutcomeException)
+                .thenCompose(laterHead -> {
+                    if (laterHead.isPresent()) {
+                        provisionalWriter = null;
+                        Head stored = laterHead.get();
+                        long storedTo = stored.equals(Head.NONE) ? tail.head().openedAt() : stored.highestSequenceNr();
+                        if (storedTo < tail.highestSequenceNr()) {
+                            return recordLostEventsAndFail(partition, stored, storedTo);
+                        }
+                        if (stored.epoch() < epoch || storedTo < last || stored.isVoid(last, epoch)) {
+                            return failedFuture(new FencedException(persistenceId, epoch, stored.epoch()));
+                        }
+                    }
+                    tail = tail.withHighestSequenceNr(last);
+                    return completedFuture(true);
+                });
     }
 
     /**
@@ -541,13 +594,13 @@ final class FencedLog {
      */
     private CompletableFuture<Boolean> updateLastPartitionOrFail(
             UnaryOperator<Head> headChange, List<SerializedEvent> events) {
-        boolean needsSealing = tail.highestSequenceNr() / eventsPerPartition != tail.partitionNr()
+        boolean isHeadOutdated = tail.highestSequenceNr() / eventsPerPartition != tail.partitionNr()
                 && !isPartitionFull(tail.partitionNr(), tail.head());
-        CompletableFuture<Boolean> sealed = needsSealing
+        CompletableFuture<Boolean> filled = isHeadOutdated
                 ? applyWithRetriesOrFail(
                         () -> newUpdate(tail.partitionNr(), tail.head(), tail.upToDateHead(), List.of()), MAX_RETRIES)
                 : completedFuture(true);
-        return sealed.thenCompose(done -> failIfFullPartitionLostEvents())
+        return filled.thenCompose(done -> failIfFullPartitionLostEvents())
                 .thenCompose(intact -> applyWithRetriesOrFail(() -> buildUpdate(headChange, events), MAX_RETRIES));
     }
 
@@ -557,15 +610,14 @@ final class FencedLog {
      */
     private CompletableFuture<Boolean> failIfFullPartitionLostEvents() {
         Tail last = tail;
-        if (!isEveryWriteFenced() || !isPartitionFull(last.partitionNr(), last.head())) {
+        if (!isPartitionFull(last.partitionNr(), last.head())) {
             return completedFuture(true);
         }
         return partitions.readHeadSerially(partitionKey(last.partitionNr())).thenCompose(storedHead -> {
             long storedTo = storedHead.equals(Head.NONE) ? last.head().openedAt() : storedHead.highestSequenceNr();
             return storedTo >= last.head().highestSequenceNr()
                     ? completedFuture(true)
-                    : recordLostEventsAndFail(
-                            newUpdate(last.partitionNr(), last.head(), last.head(), List.of()), storedHead, storedTo);
+                    : recordLostEventsAndFail(partitionKey(last.partitionNr()), storedHead, storedTo);
         });
     }
 
@@ -610,13 +662,13 @@ final class FencedLog {
         Head storedHead = result.currentHead();
         // No other writer uses this fence epoch, so if the partition already has the values that this update sets, an
         // earlier attempt of it was applied.
-        if (result.isApplied() || storedHead.equals(update.after())) {
+        if (result.isApplied() || storedHead.matches(update.after())) {
             tail = Tail.of(partitionNr, update.after());
             return completedFuture(true);
         }
         long storedTo = storedHead.equals(Head.NONE) ? update.before().openedAt() : storedHead.highestSequenceNr();
-        if (isEveryWriteFenced() && storedTo < tail.highestSequenceNr()) {
-            return recordLostEventsAndFail(update, storedHead, storedTo);
+        if (storedTo < tail.highestSequenceNr()) {
+            return recordLostEventsAndFail(update.partition(), storedHead, storedTo);
         }
         boolean isOwnUpdate =
                 storedHead.epoch() == heldEpoch && storedHead.highestSequenceNr() <= tail.highestSequenceNr();
@@ -625,7 +677,7 @@ final class FencedLog {
             tail = new Tail(partitionNr, storedHead, tail.highestSequenceNr());
             return applyWithRetriesOrFail(updateSupplier, retriesLeft - 1);
         }
-        return areEventsStored(update).thenCompose(isStored -> {
+        return areEventsStored(update, retriesLeft < MAX_RETRIES).thenCompose(isStored -> {
             if (!isStored) {
                 return failedFuture(new FencedException(persistenceId, heldEpoch, storedHead.epoch()));
             }
@@ -639,35 +691,57 @@ final class FencedLog {
      * acknowledged events. It first tries to restore that number, without the events, so that the lost numbers are not
      * reused and the next recovery detects the loss on any node.
      */
-    private CompletableFuture<Boolean> recordLostEventsAndFail(
-            HeadUpdate rejectedUpdate, Head storedHead, long storedTo) {
+    private CompletableFuture<Boolean> recordLostEventsAndFail(PartitionKey partition, Head storedHead, long storedTo) {
         LostWritesException loss =
                 LostWritesException.ofMissingSequenceNumbers(persistenceId, storedTo + 1, tail.highestSequenceNr());
         // The write fails even if the loss is accepted, because the writer's state contains the lost events.
         boolean unused = reportLoss.test(loss);
-        if (isPartitionFull(rejectedUpdate.partition().partitionNr(), storedHead)) {
+        if (isPartitionFull(partition.partitionNr(), storedHead)) {
             return failedFuture(loss);
         }
-        Head withHole = new Head(
-                Math.max(storedHead.epoch(), tail.head().epoch()) + 1,
-                tail.highestSequenceNr(),
-                storedHead.equals(Head.NONE) ? storedTo : storedHead.openedAt(),
-                Math.max(storedHead.deletedTo(), tail.head().deletedTo()));
-        return partitions
-                .compareAndSet(new HeadUpdate(rejectedUpdate.partition(), storedHead, withHole, List.of()))
+        return epochs.close(partition, storedHead)
+                .thenApply(closed -> new Head(
+                        Math.max(closed.epoch(), tail.head().epoch() + 1),
+                        Math.max(closed.highestSequenceNr(), tail.highestSequenceNr()),
+                        storedHead.equals(Head.NONE) ? storedTo : closed.openedAt(),
+                        Math.max(closed.deletedTo(), tail.head().deletedTo()),
+                        null,
+                        withOwnEpochSealed(closed.seals()),
+                        Head.EpochState.OPEN,
+                        0))
+                .thenCompose(withHole ->
+                        partitions.compareAndSet(new HeadUpdate(partition, storedHead, withHole, List.of())))
                 .handle((result, failure) -> true)
                 .thenCompose(attempted -> failedFuture(loss));
     }
 
-    /** Returns whether the update's events were stored before another journal acquired the fence. */
-    private CompletableFuture<Boolean> areEventsStored(HeadUpdate update) {
+    /** The write that has revealed a loss may have left provisional rows. */
+    private Map<Long, Long> withOwnEpochSealed(Map<Long, Long> seals) {
+        Map<Long, Long> all = new TreeMap<>(seals);
+        if (tail.head().writer() != null) {
+            all.merge(tail.highestSequenceNr(), tail.head().epoch(), Math::max);
+        }
+        return all;
+    }
+
+    /**
+     * Returns whether an earlier attempt stored the update's events before another journal acquired the fence. Fails if
+     * that journal has deleted the evidence.
+     */
+    private CompletableFuture<Boolean> areEventsStored(HeadUpdate update, boolean hasEarlierAttempt) {
         List<SerializedEvent> events = update.events();
-        return events.isEmpty()
-                ? completedFuture(false)
-                : partitions.containsEvent(
-                        update.partition(),
-                        events.get(events.size() - 1).sequenceNr(),
-                        update.after().epoch());
+        if (events.isEmpty()) {
+            return completedFuture(false);
+        }
+        long last = events.get(events.size() - 1).sequenceNr();
+        return partitions
+                .containsEvent(update.partition(), last, update.after().epoch())
+                .thenCompose(isFound -> isFound || !hasEarlierAttempt
+                        ? completedFuture(isFound)
+                        : readDeletionWatermark(last)
+                                .thenCompose(deletedTo -> deletedTo < last
+                                        ? completedFuture(false)
+                                        : failedFuture(new IllegalStateException("its events have been deleted"))));
     }
 
     private CompletableFuture<Boolean> visitPartitionsFrom(
@@ -707,70 +781,24 @@ final class FencedLog {
         return new PartitionKey(persistenceId, partitionNr);
     }
 
+    /** Runs a write or a deletion. It is refused, and thus not stored, once the log needs a recovery. */
+    private CompletableFuture<Boolean> runAsOwner(Supplier<CompletableFuture<Boolean>> operation) {
+        return runSequentially(() -> {
+            long epoch = tail.head().epoch();
+            return needsRecovery ? failedFuture(new FencedException(persistenceId, epoch, epoch + 1)) : operation.get();
+        });
+    }
+
     private synchronized <T> CompletableFuture<T> runSequentially(Supplier<CompletableFuture<T>> operation) {
-        CompletableFuture<T> result =
-                lastOperation.handle((value, failure) -> true).thenCompose(before -> operation.get());
+        CompletableFuture<T> result = lastOperation
+                .handle((value, failure) -> {
+                    if (failure != null) {
+                        provisionalWriter = null;
+                    }
+                    return true;
+                })
+                .thenCompose(before -> operation.get());
         lastOperation = result;
         return result;
-    }
-
-    /**
-     * The static columns of an event partition. A head is only ever replaced as a whole by compare-and-set, together
-     * with the events of a write.
-     *
-     * @param epoch the fence epoch; writers with a lower epoch are rejected. 0 if the id has never been recovered
-     * @param highestSequenceNr the highest sequence number stored in this or an earlier partition
-     * @param openedAt the highest sequence number when the partition was opened, or the end of a generation that was
-     *     erased within it; the partition holds only later events
-     * @param deletedTo events up to this number count as deleted, even if their rows still exist
-     */
-    record Head(long epoch, long highestSequenceNr, long openedAt, long deletedTo) {
-        /** The metadata of a partition that has never been written, whose static columns are null. */
-        static final Head NONE = new Head(0, 0, 0, 0);
-
-        Head withNextEpoch() {
-            return new Head(epoch + 1, highestSequenceNr, openedAt, deletedTo);
-        }
-
-        Head withHighestSequenceNr(long sequenceNr) {
-            return new Head(epoch, sequenceNr, openedAt, deletedTo);
-        }
-
-        Head withDeletedTo(long upToSequenceNr) {
-            return new Head(epoch, highestSequenceNr, openedAt, Math.max(deletedTo, upToSequenceNr));
-        }
-
-        Head nextPartitionHead() {
-            return new Head(epoch, highestSequenceNr, highestSequenceNr, deletedTo);
-        }
-    }
-
-    /**
-     * A partition of a persistence id and its metadata, usually the last partition as cached by the id's current owner.
-     *
-     * @param partitionNr the number of the partition
-     * @param head the partition's static columns
-     * @param highestSequenceNr the highest stored sequence number, which exceeds that of the head after writes that
-     *     skip the ownership check
-     */
-    record Tail(long partitionNr, Head head, long highestSequenceNr) {
-        /** The last partition of an id that has never been written: partition 0, with no events. */
-        static final Tail NEW = new Tail(0, Head.NONE, 0);
-
-        static Tail of(long partitionNr, Head head) {
-            return new Tail(partitionNr, head, head.highestSequenceNr());
-        }
-
-        /**
-         * Returns the partition's metadata with the true highest sequence number, including events that were inserted
-         * without updating the metadata.
-         */
-        Head upToDateHead() {
-            return head.withHighestSequenceNr(highestSequenceNr);
-        }
-
-        Tail withHighestSequenceNr(long sequenceNr) {
-            return new Tail(partitionNr, head, sequenceNr);
-        }
     }
 }

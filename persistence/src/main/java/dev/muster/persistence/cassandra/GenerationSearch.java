@@ -2,8 +2,6 @@ package dev.muster.persistence.cassandra;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.muster.persistence.cassandra.FencedLog.Head;
-import dev.muster.persistence.cassandra.FencedLog.Tail;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 

@@ -4,8 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.datastax.oss.driver.api.core.cql.Row;
 import dev.muster.persistence.EntityEvent;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
-import dev.muster.persistence.cassandra.FencedLog.Tail;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.cassandra.index.IndexEntry;
@@ -32,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class IndexedEventReader {
     private static final int MAX_ERASED_RANGES = 10_000;
-    private static final String SELECT_NEXT_TIMESTAMP = "SELECT timestamp, deleted_to FROM ${keyspace}.event"
-            + " WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr > ? LIMIT 1";
+    private static final String SELECT_NEXT_ROWS =
+            "SELECT sequence_nr, epoch, timestamp, ${head} FROM ${keyspace}.event"
+                    + CassandraPartitionStore.WHERE_PARTITION + " AND sequence_nr > ? LIMIT 100";
 
     private final CassandraSession session;
     private final Serialization serialization;
@@ -44,6 +43,8 @@ final class IndexedEventReader {
 
     /** Saves walking through the partitions of a long erased generation once for each of its index entries. */
     private final Map<String, ErasedRange> erasedRanges = new ConcurrentHashMap<>();
+
+    private final FinalWritesCache finalWrites;
 
     private record ErasedRange(long from, long end) {}
 
@@ -81,6 +82,7 @@ final class IndexedEventReader {
         this.index = index;
         this.clock = clock;
         this.limiter = limiter;
+        this.finalWrites = new FinalWritesCache(clock::nanos);
     }
 
     /**
@@ -90,8 +92,7 @@ final class IndexedEventReader {
      * @param includesErasures whether erased events are replaced by their erasure instead of a gap
      */
     CompletableFuture<Part> read(StoreIdentity store, IndexEntry entry, boolean includesErasures, long maxBytes) {
-        FencedLog log = new FencedLog(
-                entry.persistenceId(), partitions, store.eventsPerPartition(), FencingMode.EVERY_WRITE, () -> {});
+        FencedLog log = new FencedLog(entry.persistenceId(), partitions, store.eventsPerPartition());
         if (entry.isErasure()) {
             return log.erasureMarks()
                     .awaitOutcome(entry, clock)
@@ -121,14 +122,12 @@ final class IndexedEventReader {
             boolean hasRest = replay.isFull() && replay.nextSequenceNr() <= entry.lastSequenceNr();
             return new Part(events, replay.bytesRead(), hasRest ? entry.startingAt(replay.nextSequenceNr()) : null);
         };
-        return limiter.run(() -> log.findPartitionNumber(entry.firstSequenceNr())
-                        .thenCompose(partition -> replay.replayForEventLogOrFail(
-                                partition, entry.firstSequenceNr(), entry.lastSequenceNr(), maxBytes)))
+        return limiter.run(() -> replayFinalEvents(replay, log, entry, maxBytes, certainty))
                 .thenCompose(done -> {
                     if (!found.isEmpty() && found.get(0).sequenceNr() == entry.firstSequenceNr()) {
                         return completedFuture(toPart.apply(toEntityEvents(store, entry, found, 0)));
                     }
-                    return log.findLastPartition(entry.firstSequenceNr()).thenCompose(tail -> {
+                    return log.findFinalWrites(entry.firstSequenceNr()).thenCompose(tail -> {
                         long deletedTo = tail.head().deletedTo();
                         boolean isUsed = tail.highestSequenceNr() >= entry.firstSequenceNr();
                         if (deletedTo < entry.firstSequenceNr() && certainty == Certainty.USED) {
@@ -162,6 +161,26 @@ final class IndexedEventReader {
                 });
     }
 
+    /**
+     * Before the upgrade to version 3, every row is final. A provisional row that is read right after the upgrade is
+     * skipped, and the caller then reads again.
+     */
+    private CompletableFuture<Boolean> replayFinalEvents(
+            CassandraReplay replay, FencedLog log, IndexEntry entry, long maxBytes, Certainty certainty) {
+        long first = entry.firstSequenceNr();
+        long last = entry.lastSequenceNr();
+        if (!session.events().mayHaveProvisionalRows()) {
+            return log.findPartitionNumber(first)
+                    .thenCompose(number ->
+                            replay.replayForEventLogOrFail(Tail.of(number, Head.NONE), first, last, maxBytes));
+        }
+        CompletableFuture<Tail> known =
+                certainty == Certainty.MAY_BE_PENDING ? finalWrites.find(log, first, last) : log.findFinalWrites(first);
+        return known.thenCompose(tail -> log.findPartitionUpTo(tail, first)
+                .thenCompose(partition -> replay.replayForEventLogOrFail(
+                        partition, Math.max(first, tail.head().deletedTo() + 1), last, maxBytes)));
+    }
+
     private CompletableFuture<OptionalLong> findErasure(FencedLog log, long sequenceNr) {
         ErasedRange known = erasedRanges.get(log.persistenceId());
         if (known != null && sequenceNr >= known.from() && sequenceNr <= known.end()) {
@@ -186,11 +205,16 @@ final class IndexedEventReader {
             return completedFuture(List.of());
         }
         long partitionNr = endSequenceNr / store.eventsPerPartition();
-        return limiter.run(
-                        () -> session.execute(SELECT_NEXT_TIMESTAMP, entry.persistenceId(), partitionNr, endSequenceNr))
+        return limiter.run(() -> session.events()
+                        .queryAllRows(SELECT_NEXT_ROWS, entry.persistenceId(), partitionNr, endSequenceNr))
                 .thenApply(rows -> {
                     // A write is never indexed under an earlier second than that of its timestamp.
-                    Row next = rows.one();
+                    Row next = rows.stream()
+                            .filter(row -> !row.isNull("timestamp")
+                                    && !CassandraEventTable.parseHead(row)
+                                            .isVoid(row.getLong("sequence_nr"), row.getLong("epoch")))
+                            .findFirst()
+                            .orElse(null);
                     return next == null
                                     || (next.getLong("deleted_to") == endSequenceNr
                                             && next.getLong("timestamp") / 1000 >= entry.second())
@@ -218,7 +242,7 @@ final class IndexedEventReader {
         }
         CompletableFuture<?> revoked = wait.isOverdue() ? log.revokeFence(tail) : completedFuture(true);
         return revoked.thenCompose(attempted -> wait.pause())
-                .thenCompose(waited -> log.findLastPartition(entry.firstSequenceNr()))
+                .thenCompose(waited -> log.findFinalWrites(entry.firstSequenceNr()))
                 .thenCompose(next -> awaitAnnouncedWrite(entry, log, next, wait));
     }
 

@@ -1,13 +1,18 @@
 package dev.muster.persistence.cassandra;
 
+import com.datastax.oss.driver.api.core.CqlIdentifier;
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
+import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.PreparedStatement;
 import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.datastax.oss.driver.api.core.cql.Statement;
+import com.datastax.oss.driver.api.core.metadata.Node;
 import com.datastax.oss.driver.api.core.metadata.NodeState;
 import dev.muster.membership.threads.NodeThreads;
+import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -51,6 +56,16 @@ final class OpenSession {
                         .setExecutionProfileName(DriverSettings.PROFILE)));
         prepared.put(cql, preparing);
         return preparing;
+    }
+
+    /** Returns the servers that store a statement's partition, or an empty set if the driver does not track them. */
+    Set<Node> replicasOf(BoundStatement statement) {
+        CqlIdentifier space = statement.getRoutingKeyspace();
+        ByteBuffer key = statement.getRoutingKey();
+        return session.getMetadata()
+                .getTokenMap()
+                .map(ring -> space == null || key == null ? Set.<Node>of() : ring.getReplicas(space, key))
+                .orElse(Set.of());
     }
 
     boolean isAnyServerUp() {

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class PageBreaks {
     /** The start of a statement that inserts an empty row. */
-    static final String INSERT_ROW = "INSERT INTO ${keyspace}.event (persistence_id, partition_nr, sequence_nr, epoch)";
+    static final String INSERT_ROW = "INSERT INTO ${keyspace}.event (persistence_id, ${partition}, sequence_nr, epoch)";
 
     private static final int MEAN_DISTANCE_BYTES = 1 << 20;
 
@@ -26,24 +26,21 @@ final class PageBreaks {
     private static final int MAX_UNCHECKED_EVENTS = 4;
 
     private static final String SELECT =
-            "SELECT sequence_nr FROM ${keyspace}.event WHERE persistence_id = ? AND partition_nr = ? AND sequence_nr > ? AND sequence_nr <= ?";
+            "SELECT sequence_nr FROM ${keyspace}.event WHERE persistence_id = ? AND ${partition} = ? AND sequence_nr > ? AND sequence_nr <= ?";
 
     private PageBreaks() {}
 
-    static CompletableFuture<List<BoundStatement>> bindInserts(
-            CassandraSession session, PartitionKey partition, List<SerializedEvent> events) {
-        List<SerializedEvent> marked =
-                events.stream().filter(PageBreaks::endsPage).toList();
-        return marked.isEmpty()
-                ? CompletableFuture.completedFuture(List.of())
-                : session.prepare(INSERT_ROW + " VALUES (?, ?, ?, 0)")
-                        .thenApply(insert -> marked.stream()
-                                .map(event -> insert.bind(
-                                        partition.persistenceId(), partition.partitionNr(), -event.sequenceNr()))
-                                .toList());
+    static CompletableFuture<BoundStatement> bindInsert(
+            CassandraEventTable events, CassandraEventTable.Layout layout, PartitionKey partition, long sequenceNr) {
+        return events.bind(
+                layout,
+                INSERT_ROW + " VALUES (?, ?, ?, 0)",
+                partition.persistenceId(),
+                partition.partitionNr(),
+                -sequenceNr);
     }
 
-    private static boolean endsPage(SerializedEvent event) {
+    static boolean endsPage(SerializedEvent event) {
         byte[] payload = event.payload().bytes();
         return payload != null
                 && new SplittableRandom(event.sequenceNr()).nextInt(MEAN_DISTANCE_BYTES) < payload.length;
@@ -51,12 +48,12 @@ final class PageBreaks {
 
     /** Returns the sequence numbers at which the reads of an inclusive range end. The last is that of the range. */
     static CompletableFuture<NavigableSet<Long>> read(
-            CassandraSession session, PartitionKey partition, long from, long to) {
+            CassandraEventTable events, PartitionKey partition, long from, long to) {
         NavigableSet<Long> ends = new TreeSet<>(List.of(to));
         if (to - from < MAX_UNCHECKED_EVENTS) {
             return CompletableFuture.completedFuture(ends);
         }
-        return session.queryAllRows(SELECT, partition.persistenceId(), partition.partitionNr(), -to, -from)
+        return events.queryAllRows(SELECT, partition.persistenceId(), partition.partitionNr(), -to, -from)
                 .thenApply(rows -> {
                     rows.forEach(row -> ends.add(-row.getLong(0)));
                     return ends;

@@ -7,7 +7,6 @@ import com.datastax.oss.driver.api.core.servererrors.UnauthorizedException;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.persistence.plugin.PluginFutures;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +18,7 @@ import org.slf4j.Logger;
  * Determines whether a quorum of replicas answers. Thread safe, provided that checks do not overlap.
  *
  * <p>The driver's view of the servers is not enough: a frozen server still counts as up, and so does one that the other
- * servers cannot reach. A check therefore reads a random key at quorum, unless a conditional write has succeeded since
+ * servers cannot reach. A check therefore reads a random key at quorum, unless a write has succeeded since
  * the previous check. After a failed request, and until a fault has ended, a node that writes probes with conditional
  * writes that change nothing. It takes three failed probes to report a fault. In a ring with more servers than
  * replicas, the random keys keep one unavailable token range from taking every node out of service for as long as it is
@@ -30,13 +29,15 @@ final class QuorumMonitor {
 
     private static final String PROBE = "SELECT version FROM ${keyspace}.store WHERE name = ?";
 
-    private static final List<String> WRITE_PROBES = List.of(
-            "UPDATE ${keyspace}.state SET revision = 0 WHERE persistence_id = ? IF owner_epoch = -1",
-            "UPDATE ${keyspace}.event SET highest = 0 WHERE persistence_id = ? AND partition_nr = 0 IF owner_epoch = -1");
+    private static final String STATE_PROBE =
+            "UPDATE ${keyspace}.state SET revision = 0 WHERE persistence_id = ? IF owner_epoch = -1";
+    private static final String EVENT_PROBE =
+            "UPDATE ${keyspace}.event SET highest = 0 WHERE persistence_id = ? AND ${partition} = 0 IF owner_epoch = -1";
 
     private record Outage(long startNanos, String description, boolean isRefusal) {}
 
     private final String keyspace;
+    private final CassandraEventTable events;
     private final ConsistencyLevel consistency;
     private volatile boolean isWriter;
     private volatile boolean hasWritten;
@@ -44,9 +45,10 @@ final class QuorumMonitor {
     private volatile boolean wasRefused;
     private volatile @Nullable Outage outage;
 
-    QuorumMonitor(CassandraSettings settings) {
+    QuorumMonitor(CassandraSettings settings, CassandraEventTable events) {
+        this.events = events;
         this.keyspace = settings.keyspace();
-        this.consistency = DriverSettings.consistencyForQuorumProbe(settings.driver());
+        this.consistency = DriverSettings.consistencyOfFence(settings.driver());
     }
 
     /** Records that this is not a reader, whose role may lack the right to write. */
@@ -61,8 +63,8 @@ final class QuorumMonitor {
         }
     }
 
-    /** Records that a conditional write completed, which proves that a quorum is available. */
-    void onConditionalWrite() {
+    /** Records that a write completed, which proves that a quorum is available. */
+    void onWrite() {
         hasWritten = true;
     }
 
@@ -107,10 +109,11 @@ final class QuorumMonitor {
     }
 
     private CompletableFuture<Boolean> probeWrites(OpenSession session) {
-        return CompletableFuture.allOf(WRITE_PROBES.stream()
-                        .map(cql -> probe(session, cql, DriverSettings.CONDITIONAL_PROFILE))
-                        .toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> true);
+        return probe(session, STATE_PROBE, DriverSettings.CONDITIONAL_PROFILE)
+                .thenCombine(
+                        events.run(layout ->
+                                probe(session, layout.expand(EVENT_PROBE), DriverSettings.CONDITIONAL_PROFILE)),
+                        (states, journal) -> true);
     }
 
     private CompletableFuture<Boolean> probe(OpenSession session, String cql, String profile) {

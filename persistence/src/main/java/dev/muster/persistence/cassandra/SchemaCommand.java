@@ -144,6 +144,10 @@ public final class SchemaCommand {
                 warnings.add("--copies was ignored, because the keyspace already exists with replication "
                         + actual.toCql() + "." + KeyspaceReplication.HOW_TO_CHANGE);
             }
+            if (store.version() < CassandraSchema.VERSION) {
+                warnings.add("The keyspace has the slow journal fence. Once all nodes run this release and you will not"
+                        + " roll back, switch with: muster ctl upgrade-keyspace --apply");
+            }
             if (!isAgreed) {
                 warnings.add("The servers do not agree on the schema yet. Start nodes only when nodetool"
                         + " describecluster shows a single schema version.");

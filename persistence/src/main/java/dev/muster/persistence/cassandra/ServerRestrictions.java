@@ -2,6 +2,7 @@ package dev.muster.persistence.cassandra;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.datastax.oss.driver.api.core.ConsistencyLevel;
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.datastax.oss.driver.api.core.servererrors.InvalidQueryException;
@@ -29,23 +30,28 @@ final class ServerRestrictions {
         String entries = "SELECT second FROM " + keyspace
                 + ".news WHERE entity_type = '|probe' AND second = 0 AND slice_group IN "
                 + IntStream.rangeClosed(0, 16).mapToObj(Integer::toString).collect(Collectors.joining(", ", "(", ")"));
+        SimpleStatement serialRead = statementOf(
+                        "SELECT version FROM " + keyspace + ".store WHERE name = 'guardrail-probe'")
+                .setConsistencyLevel(ConsistencyLevel.SERIAL);
         List<Risk> risks = new ArrayList<>();
         return probe(
                         session,
-                        String.format(Locale.ROOT, deletion, tomorrowMicros),
+                        statementOf(String.format(Locale.ROOT, deletion, tomorrowMicros)),
                         "storing events, and states that have a view",
                         risks)
                 .thenCompose(done -> probe(
                         session,
-                        String.format(Locale.ROOT, deletion, Erasure.TIMESTAMP_MICROS),
+                        statementOf(String.format(Locale.ROOT, deletion, Erasure.TIMESTAMP_MICROS)),
                         "erasing entities and deleting events",
                         risks))
-                .thenCompose(done -> probe(session, entries, "consumers and views", risks))
+                .thenCompose(done -> probe(session, statementOf(entries), "consumers and views", risks))
+                .thenCompose(done -> probe(session, serialRead, "the cluster record and the journal fence", risks))
                 .handle((done, failure) -> risks);
     }
 
-    private static CompletableFuture<Boolean> probe(CqlSession session, String cql, String feature, List<Risk> risks) {
-        return session.executeAsync(statementOf(cql))
+    private static CompletableFuture<Boolean> probe(
+            CqlSession session, SimpleStatement statement, String feature, List<Risk> risks) {
+        return session.executeAsync(statement)
                 .toCompletableFuture()
                 .thenApply(rows -> true)
                 .exceptionallyCompose(failure -> {

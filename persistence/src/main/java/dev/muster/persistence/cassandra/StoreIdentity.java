@@ -8,5 +8,6 @@ import java.util.UUID;
  * @param identity a random id that distinguishes this store from others, even those with the same keyspace name
  * @param eventsPerPartition the number of sequence numbers after which a new partition starts
  * @param createdSecond the epoch second at which the tables were created; no event is older
+ * @param version the version of the tables when this row was read
  */
-public record StoreIdentity(UUID identity, long eventsPerPartition, long createdSecond) {}
+public record StoreIdentity(UUID identity, long eventsPerPartition, long createdSecond, int version) {}

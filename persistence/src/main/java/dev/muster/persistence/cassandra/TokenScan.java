@@ -1,5 +1,6 @@
 package dev.muster.persistence.cassandra;
 
+import com.datastax.oss.driver.api.core.cql.AsyncResultSet;
 import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import java.nio.ByteBuffer;
@@ -16,18 +17,22 @@ final class TokenScan {
     private TokenScan() {}
 
     /**
-     * Binds the query for the next rows.
+     * Reads the next rows.
      *
      * @param select a query without conditions, whose first column is the expression {@code token}
      */
-    static CompletableFuture<BoundStatement> bind(
+    static CompletableFuture<AsyncResultSet> read(
             CassandraSession session, String select, String token, Optional<String> after, int limit) {
-        if (after.isEmpty()) {
-            return session.bind(select + " LIMIT ?", limit);
-        }
-        ByteBuffer position = ByteBuffer.wrap(HexFormat.of().parseHex(after.get()));
-        return session.bind(select + " WHERE " + token + " > ? LIMIT ?")
-                .thenApply(query -> query.setBytesUnsafe(0, position).setInt(1, limit));
+        CassandraEventTable events = session.events();
+        return events.run(layout -> {
+            CompletableFuture<BoundStatement> bound = after.isEmpty()
+                    ? events.bind(layout, select + " LIMIT ?", limit)
+                    : events.bind(layout, select + " WHERE " + token + " > ? LIMIT ?")
+                            .thenApply(query -> query.setBytesUnsafe(
+                                            0, ByteBuffer.wrap(HexFormat.of().parseHex(after.get())))
+                                    .setInt(1, limit));
+            return bound.thenCompose(session::executeLargeRead);
+        });
     }
 
     static String positionOf(Row row) {

@@ -1,5 +1,6 @@
 package dev.muster.persistence.ctl;
 
+import dev.muster.persistence.cassandra.KeyspaceUpgrade;
 import dev.muster.persistence.cluster.ClusterCommand;
 import dev.muster.persistence.command.CommandArguments;
 import dev.muster.persistence.command.StoreCommandResult;
@@ -21,11 +22,12 @@ import java.util.Map;
 public final class StoreCtl {
     private static final String USAGE = """
             usage: muster ctl COMMAND [OPTIONS]
-              schema   prints or creates Muster's tables in PostgreSQL or Cassandra
-              journal  backs up, checks or rescues the SQLite store, or copies it to PostgreSQL
-              cluster  shows a cluster's voting members, or lets it continue without lost members
-              reshard  changes the number of shards of a stopped cluster
-            Run a command without arguments to list its options.""";
+              schema            prints or creates Muster's tables in PostgreSQL or Cassandra
+              upgrade-keyspace  switches a Cassandra keyspace to the fast journal fence
+              journal           backs up, checks or rescues the SQLite store, or copies it to PostgreSQL
+              cluster           shows a cluster's voting members, or lets it continue without lost members
+              reshard           changes the number of shards of a stopped cluster
+            Run a command with --help to list its options.""";
 
     private StoreCtl() {}
 
@@ -33,8 +35,7 @@ public final class StoreCtl {
      * Runs a command and exits the JVM: with 0 on success, 1 if the command failed or found a problem, and 2 if the
      * arguments or settings are invalid or the store's driver is missing.
      *
-     * @param arguments {@code schema}, {@code journal}, {@code cluster} or {@code reshard}, followed by that command's
-     *     arguments
+     * @param arguments the name of a command, followed by its arguments
      */
     public static void main(String[] arguments) throws Exception {
         StoreCommandResult.runAndExit(() -> run(List.of(arguments), System.getenv()));
@@ -47,12 +48,18 @@ public final class StoreCtl {
         List<String> rest = arguments.subList(1, arguments.size());
         return switch (arguments.get(0)) {
             case "schema" -> new StoreCommandResult(0, StoreSchemaCommand.run(rest, environment));
+            case "upgrade-keyspace" -> upgradeKeyspace(rest);
             case "journal" -> runJournalCommand(rest, environment);
             case "cluster" -> new StoreCommandResult(0, ClusterCommand.run(rest, environment));
             case "reshard" -> ReshardCommand.run(rest, environment);
             case "help", "--help", "-h" -> new StoreCommandResult(0, USAGE);
             default -> throw CommandArguments.invalidArguments(arguments.get(0), USAGE);
         };
+    }
+
+    private static StoreCommandResult upgradeKeyspace(List<String> arguments) throws InterruptedException {
+        StoreOption.Kind.CASSANDRA.requireDriver();
+        return new StoreCommandResult(0, KeyspaceUpgrade.run(arguments));
     }
 
     private static StoreCommandResult runJournalCommand(List<String> arguments, Map<String, String> environment) {

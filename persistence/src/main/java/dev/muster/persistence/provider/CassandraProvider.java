@@ -2,11 +2,9 @@ package dev.muster.persistence.provider;
 
 import com.typesafe.config.Config;
 import dev.muster.persistence.cassandra.CassandraKeyspaceStore;
-import dev.muster.persistence.cassandra.CassandraSettings;
 import dev.muster.persistence.cassandra.CassandraStore;
 import dev.muster.persistence.cassandra.DriverSettings;
 import dev.muster.persistence.store.DatabaseStore;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
@@ -60,17 +58,9 @@ public final class CassandraProvider implements StoreProvider {
         return CassandraKeyspaceStore.of(system);
     }
 
-    /** Recoveries need Pekko's replay filter, because a type may have been written without the fence. */
+    /** Recoveries need Pekko's replay filter, because an earlier release may have written without the fence. */
     @Override
     public int maxDirectRecoveries(Config config) {
         return 0;
-    }
-
-    @Override
-    public Optional<String> whyWritesAreUnfenced(Config config, String entityType) {
-        return CassandraSettings.from(config).isEachWriteFenced(entityType)
-                ? Optional.empty()
-                : Optional.of(
-                        "the type is listed in muster.persistence.cassandra.stale-writes-found-at-recovery, which lets a former owner overwrite acknowledged events; remove the type from that list");
     }
 }

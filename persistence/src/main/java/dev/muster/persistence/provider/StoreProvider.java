@@ -3,14 +3,13 @@ package dev.muster.persistence.provider;
 import com.typesafe.config.Config;
 import dev.muster.persistence.store.DatabaseStore;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
  * One kind of store, as a node sees it. Every {@code config} is the root configuration of the node's actor system.
  *
  * <p>All drivers are optional dependencies. An implementation must therefore load without its driver, and only
- * {@link #check}, {@link #serve}, {@link #storeOf} and {@link #whyWritesAreUnfenced} may use it.
+ * {@link #check}, {@link #serve} and {@link #storeOf} may use it.
  */
 public interface StoreProvider {
     /** Returns the value of {@code muster.store}, which also names the store's settings and its Maven artifact. */
@@ -58,10 +57,5 @@ public interface StoreProvider {
      */
     default int maxDirectRecoveries(Config config) {
         return Integer.MAX_VALUE;
-    }
-
-    /** Returns the cause and the remedy if the settings turn off the journal fence for an entity type. */
-    default Optional<String> whyWritesAreUnfenced(Config config, String entityType) {
-        return Optional.empty();
     }
 }

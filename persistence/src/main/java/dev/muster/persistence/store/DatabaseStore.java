@@ -49,7 +49,7 @@ public abstract class DatabaseStore implements Store, AutoCloseable {
         this.dispatcher = system.dispatcher();
     }
 
-    /** Returns a new handle on the events of a persistence id. It holds no fence yet, and needs no closing. */
+    /** Returns a new handle on the events of a persistence id. It holds no fence yet, and closing it is optional. */
     public abstract EntityJournal journalOf(String persistenceId);
 
     public abstract Snapshots snapshots();
@@ -203,6 +203,7 @@ public abstract class DatabaseStore implements Store, AutoCloseable {
 
         @Override
         public void close() {
+            events.close();
             metrics.countWriters(-1);
         }
     }

@@ -49,4 +49,7 @@ public interface EntityJournal {
      * {@code Long.MAX_VALUE}, also makes future events continue after that number; this is how an entity is erased.
      */
     CompletableFuture<?> deleteTo(long sequenceNr);
+
+    /** Signals that no further operation follows, which can make the next recovery cheaper. Does not block. */
+    default void close() {}
 }

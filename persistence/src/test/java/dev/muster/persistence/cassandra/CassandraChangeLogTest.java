@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.datastax.oss.driver.api.core.cql.Row;
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.StateFence;
 import dev.muster.persistence.ChangeLogContract;
@@ -31,10 +30,7 @@ import org.junit.jupiter.api.Test;
 class CassandraChangeLogTest extends ChangeLogContract {
     @Override
     protected Config config() {
-        return TestCassandra.keyspace("changes")
-                .withValue(
-                        "muster.persistence.cassandra.stale-writes-found-at-recovery",
-                        ConfigValueFactory.fromIterable(List.of("Unfenced")));
+        return TestCassandra.keyspace("changes");
     }
 
     @Override
@@ -121,18 +117,12 @@ class CassandraChangeLogTest extends ChangeLogContract {
     }
 
     @Test
-    void refuses_a_type_whose_writes_are_not_fenced() {
-        assertThatThrownBy(() -> await(log.begin("Unfenced", IdSource.JOURNALS)))
-                .hasMessageContaining("stale-writes-found-at-recovery");
-    }
-
-    @Test
     void replays_the_events_on_both_sides_of_a_missing_one_once() {
         new StoreWriter(store, id("a")).write(4);
         await(session()
                 .execute(
                         "DELETE FROM ${keyspace}.event USING TIMESTAMP " + Erasure.TIMESTAMP_MICROS
-                                + " WHERE persistence_id = ? AND partition_nr = 0 AND sequence_nr = 2",
+                                + " WHERE persistence_id = ? AND part_nr = 0 AND sequence_nr = 2",
                         id("a")));
         List<Long> replayed = new ArrayList<>();
 

@@ -126,7 +126,7 @@ class CassandraReadCostTest {
         CassandraSession.of(system)
                 .execute(
                         "DELETE FROM ${keyspace}.event USING TIMESTAMP " + Erasure.TIMESTAMP_MICROS
-                                + " WHERE persistence_id = ? AND partition_nr = 0 AND sequence_nr < 0",
+                                + " WHERE persistence_id = ? AND part_nr = 0 AND sequence_nr < 0",
                         id)
                 .join();
 
@@ -158,7 +158,7 @@ class CassandraReadCostTest {
 
         assertThat(CassandraSession.of(system)
                         .queryAllRows(
-                                "SELECT sequence_nr FROM ${keyspace}.event WHERE persistence_id = ? AND partition_nr = 0",
+                                "SELECT sequence_nr FROM ${keyspace}.event WHERE persistence_id = ? AND part_nr = 0",
                                 id)
                         .join())
                 .extracting(row -> row.getLong(0))
@@ -202,7 +202,7 @@ class CassandraReadCostTest {
     }
 
     private int awaitReports() {
-        String marker = "SELECT epoch FROM ${keyspace}.event WHERE persistence_id = 'marker' AND partition_nr = 0";
+        String marker = "SELECT epoch FROM ${keyspace}.event WHERE persistence_id = 'marker' AND part_nr = 0";
         CassandraSession.of(system).execute(marker).join();
         await().atMost(Duration.ofMinutes(1)).until(() -> EVENT_QUERIES.removeIf(query -> query.contains("'marker'")));
         int count = EVENT_QUERIES.size();

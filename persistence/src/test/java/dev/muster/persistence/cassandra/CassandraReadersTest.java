@@ -16,7 +16,6 @@ import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.FencedException;
 import dev.muster.persistence.Ledger;
 import dev.muster.persistence.Slices;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.cassandra.index.IndexEntry;
 import dev.muster.persistence.health.JournalMetrics;
@@ -221,7 +220,7 @@ class CassandraReadersTest {
         long second = now();
         for (int batch = 0; batch < 15; batch++) {
             IntStream.range(batch * 100, batch * 100 + 100)
-                    .mapToObj(i -> index.addOrFail(IndexEntry.ofUnfencedWrite(second, type + "|" + i, 1, 1)))
+                    .mapToObj(i -> index.addOrFail(new IndexEntry(second, type + "|" + i, 1, 1, second * 1_000_000)))
                     .toList()
                     .forEach(CompletableFuture::join);
         }
@@ -280,12 +279,7 @@ class CassandraReadersTest {
 
     private FencedLog log(String persistenceId) {
         long partitionEvents = session.storeIdentity().join().eventsPerPartition();
-        return new FencedLog(
-                persistenceId,
-                new CassandraPartitionStore(session),
-                partitionEvents,
-                FencingMode.EVERY_WRITE,
-                () -> {});
+        return new FencedLog(persistenceId, session.partitions(), partitionEvents);
     }
 
     private void announce(long second, String id, FencedLog owner) {

@@ -150,7 +150,7 @@ class CassandraSessionManagerTest {
                 settings,
                 system.dispatcher(),
                 threads,
-                new QuorumMonitor(settings),
+                new QuorumMonitor(settings, CassandraSession.of(system).events()),
                 new RestoreDetector(KEYSPACE, threads),
                 AcceptedRisks.of(system.settings().config()));
         system.registerOnTermination(sessions::close);

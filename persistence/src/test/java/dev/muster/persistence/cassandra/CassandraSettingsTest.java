@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,10 +20,7 @@ class CassandraSettingsTest {
     void the_defaults_match_the_documentation() {
         assertThat(CassandraSettings.from(USABLE))
                 .isEqualTo(new CassandraSettings(
-                        "muster",
-                        CassandraSettings.Schema.REQUIRED,
-                        new TreeSet<>(),
-                        USABLE.getConfig("datastax-java-driver")));
+                        "muster", CassandraSettings.Schema.REQUIRED, USABLE.getConfig("datastax-java-driver")));
     }
 
     @Test

@@ -12,8 +12,6 @@ import dev.muster.persistence.EventLog;
 import dev.muster.persistence.EventOffset;
 import dev.muster.persistence.Slices;
 import dev.muster.persistence.StoreWriter;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
-import dev.muster.persistence.cassandra.FencedLog.Tail;
 import dev.muster.persistence.cassandra.PartitionStore.HeadUpdate;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.cassandra.index.IndexEntry;
@@ -145,7 +143,7 @@ class CassandraUnfinishedErasureTest {
         await(index.addOrFail(IndexEntry.ofAnnouncedWrite(later, id, 5, 5, 1)));
         await(index.closeSecondsUpToOrFail(type, later));
         new StoreWriter(store, type + "|z").write(1);
-        await(index.addOrFail(IndexEntry.ofUnfencedWrite(later + 1, type + "|z", 1, 1)));
+        await(index.addOrFail(new IndexEntry(later + 1, type + "|z", 1, 1, (later + 1) * 1_000_000)));
 
         EventOffset resumed;
         try (StoreReader reader = store.openReader()) {
@@ -173,8 +171,8 @@ class CassandraUnfinishedErasureTest {
 
     /** Marks the generation as erased, and deletes nothing. */
     private void mark() {
-        PartitionStore partitions = new CassandraPartitionStore(session);
-        Tail last = await(new FencedLog(id, partitions, 2, FencingMode.EVERY_WRITE, () -> {}).findLastPartition(1));
+        PartitionStore partitions = session.partitions();
+        Tail last = await(new FencedLog(id, partitions, 2).findLastPartition(1));
         await(partitions.compareAndSet(new HeadUpdate(
                 new PartitionKey(id, last.partitionNr()),
                 last.head(),
@@ -203,7 +201,7 @@ class CassandraUnfinishedErasureTest {
     private List<Long> storedRows() {
         List<Row> rows = await(session.queryAllRows(
                 "SELECT sequence_nr FROM ${keyspace}.event"
-                        + " WHERE persistence_id = ? AND partition_nr IN (0, 1, 2, 3) AND sequence_nr > 0",
+                        + " WHERE persistence_id = ? AND part_nr IN (0, 1, 2, 3) AND sequence_nr > 0",
                 id));
         rows.addAll(await(session.queryAllRows(
                 "SELECT sequence_nr FROM ${keyspace}.snapshot WHERE persistence_id IN ?",

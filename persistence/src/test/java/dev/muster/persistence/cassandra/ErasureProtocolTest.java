@@ -3,7 +3,6 @@ package dev.muster.persistence.cassandra;
 import static dev.muster.persistence.reading.JournalGenerations.SPAN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.index.AsyncClock;
 import dev.muster.persistence.cassandra.index.EventIndex;
 import dev.muster.persistence.cassandra.index.IndexEntry;
@@ -114,7 +113,7 @@ class ErasureProtocolTest {
     void a_job_is_finished_although_the_node_that_finishes_it_stops_at_any_request() {
         boolean isInterrupted = true;
         for (int requests = 0; isInterrupted; requests++) {
-            Run run = new Run(requests, History.SEVERAL_PARTITIONS, FencingMode.EVERY_WRITE);
+            Run run = new Run(requests, History.SEVERAL_PARTITIONS, 3);
             run.partitions.failErasing(true);
             assertThat(run.eraseAndStopAfter(Integer.MAX_VALUE)).isCompletedExceptionally();
             run.partitions.failErasing(false);
@@ -133,7 +132,7 @@ class ErasureProtocolTest {
 
     @Test
     void retrying_a_failed_erasure_succeeds_only_when_the_data_is_gone() {
-        Run run = new Run(1, History.SEVERAL_PARTITIONS, FencingMode.EVERY_WRITE);
+        Run run = new Run(1, History.SEVERAL_PARTITIONS, 3);
         run.partitions.failErasing(true);
         assertThat(run.eraseAndStopAfter(Integer.MAX_VALUE)).isCompletedExceptionally();
         run.partitions.failErasing(false);
@@ -145,7 +144,7 @@ class ErasureProtocolTest {
 
     @Test
     void a_failed_attempt_is_no_erasure_after_the_generation_has_grown_past_its_end() {
-        Run run = new Run(1, History.ENDING_IN_THE_LAST_PARTITION, FencingMode.EVERY_WRITE);
+        Run run = new Run(1, History.ENDING_IN_THE_LAST_PARTITION, 3);
         run.eraser.stopsAt = "compareAndSet";
         assertThat(run.eraseAndStopAfter(Integer.MAX_VALUE)).isNotDone();
         Run.Node next = run.new Node(Duration.ZERO);
@@ -162,16 +161,17 @@ class ErasureProtocolTest {
     }
 
     private static void interruptAtEachRequest(History history, Consumer<Run> afterInterruption) {
-        for (FencingMode mode : FencingMode.values()) {
+        for (int version : List.of(2, 3)) {
             for (int seed = 0; seed < SEEDS; seed++) {
                 boolean isInterrupted = true;
                 for (int requests = 0; isInterrupted; requests++) {
-                    Run run = new Run(seed, history, mode);
+                    Run run = new Run(seed, history, version);
                     isInterrupted = !run.eraseAndStopAfter(requests).isDone();
                     try {
                         afterInterruption.accept(run);
                     } catch (AssertionError failed) {
-                        throw new AssertionError(mode + ", seed " + seed + ", after " + requests + " requests", failed);
+                        throw new AssertionError(
+                                "version " + version + ", seed " + seed + ", after " + requests + " requests", failed);
                     }
                 }
             }
@@ -182,15 +182,16 @@ class ErasureProtocolTest {
     private static final class Run {
         private final SimulatedPartitions partitions;
         private final SimulatedErasureStore store;
-        private final FencingMode mode;
         private final Node eraser;
         private final List<Long> written = new ArrayList<>();
         private long nextOwnersSecond = Long.MAX_VALUE;
 
-        Run(int seed, History history, FencingMode mode) {
+        Run(int seed, History history, int version) {
             this.partitions = new SimulatedPartitions(new Random(seed), 0);
             this.store = new SimulatedErasureStore(partitions);
-            this.mode = mode;
+            if (version == 3) {
+                partitions.upgrade();
+            }
             this.eraser = new Node(Duration.ZERO);
             eraser.recover();
             for (long sequenceNr : history.events) {
@@ -290,7 +291,7 @@ class ErasureProtocolTest {
                 PartitionStore ownPartitions = interruptible(PartitionStore.class, partitions);
                 EventIndex index = interruptible(EventIndex.class, store);
                 this.clock = store.clock(skew);
-                this.log = new FencedLog(ID, ownPartitions, PARTITION_EVENTS, mode, () -> {});
+                this.log = new FencedLog(ID, ownPartitions, PARTITION_EVENTS);
                 this.jobs = new ErasureProtocol(interruptible(ErasureStore.class, store), index, ownPartitions, clock);
                 this.indexWriter = new IndexWriter(index, clock);
             }

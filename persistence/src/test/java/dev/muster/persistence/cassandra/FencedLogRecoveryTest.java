@@ -2,8 +2,6 @@ package dev.muster.persistence.cassandra;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
-import dev.muster.persistence.cassandra.FencedLog.Head;
 import dev.muster.persistence.cassandra.PartitionStore.HeadUpdate;
 import dev.muster.persistence.cassandra.PartitionStore.PartitionKey;
 import dev.muster.persistence.plugin.LostWritesException;
@@ -12,6 +10,7 @@ import dev.muster.persistence.store.SerializedValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -25,17 +24,51 @@ class FencedLogRecoveryTest {
 
     private final SimulatedPartitions partitions = new SimulatedPartitions(new Random(1), 0);
 
-    @Test
-    void unfenced_events_are_found_after_the_type_has_switched_to_fenced_writes() {
-        write(recover(FencingMode.AT_RECOVERY), 5);
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void events_that_an_earlier_release_wrote_without_the_fence_are_found(boolean isUpgraded) {
+        long epoch = recover().cachedLastPartition().head().epoch();
+        for (int number = 1; number <= 5; number++) {
+            partitions.addUnfenced(0, epoch, event(number));
+        }
+        if (isUpgraded) {
+            partitions.upgrade();
+        }
 
-        assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
+        assertThat(run(new FencedLog("a", partitions, PARTITION_EVENTS).findAllWrites(1))
+                        .join()
+                        .highestSequenceNr())
                 .isEqualTo(5);
+        assertThat(recover().cachedLastPartition().highestSequenceNr()).isEqualTo(5);
+    }
+
+    @Test
+    void provisional_rows_that_have_lost_their_head_keep_their_numbers() {
+        partitions.upgrade();
+        FencedLog owner = recover();
+        write(owner, 3);
+        partitions.lose(0);
+        run(owner.writeOrFail(List.of(event(4)))).join();
+
+        assertThat(recover().cachedLastPartition().highestSequenceNr()).isEqualTo(4);
+    }
+
+    @Test
+    void a_release_spares_the_other_entities_of_a_process_a_takeover() {
+        partitions.upgrade();
+        FencedLog owner = recover();
+        write(owner, 3);
+        UUID process = owner.cachedLastPartition().head().writer();
+
+        run(owner.release()).join();
+
+        assertThat(recover().cachedLastPartition().highestSequenceNr()).isEqualTo(3);
+        assertThat(run(partitions.readTakeovers(process)).join()).isZero();
     }
 
     @Test
     void a_loss_at_the_end_of_a_full_partition_fails_the_next_write() {
-        FencedLog owner = recover(FencingMode.EVERY_WRITE);
+        FencedLog owner = recover();
         write(owner, PARTITION_EVENTS);
         Head full = owner.cachedLastPartition().head();
         run(partitions.compareAndSet(
@@ -45,28 +78,26 @@ class FencedLogRecoveryTest {
         CompletableFuture<Boolean> next = run(owner.writeOrFail(List.of(event(PARTITION_EVENTS + 1))));
 
         assertThat(next).failsWithin(Duration.ZERO).withThrowableThat().withCauseInstanceOf(LostWritesException.class);
-        assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
-                .isEqualTo(PARTITION_EVENTS);
+        assertThat(recover().cachedLastPartition().highestSequenceNr()).isEqualTo(PARTITION_EVENTS);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void a_lost_partition_does_not_hide_those_after_it(int lost) {
-        write(recover(FencingMode.EVERY_WRITE), 25);
+        write(recover(), 25);
         partitions.lose(lost);
 
-        FencedLog reader = new FencedLog("a", partitions, PARTITION_EVENTS, FencingMode.EVERY_WRITE, () -> {});
+        FencedLog reader = new FencedLog("a", partitions, PARTITION_EVENTS);
         assertThat(run(reader.findLastPartition(1)).join().highestSequenceNr()).isEqualTo(25);
         for (int recovery = 0; recovery < 2; recovery++) {
-            assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
-                    .isEqualTo(25);
+            assertThat(recover().cachedLastPartition().highestSequenceNr()).isEqualTo(25);
         }
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void a_lost_partition_of_an_erased_generation_does_not_hide_the_next(int lostGeneration) {
-        FencedLog owner = recover(FencingMode.EVERY_WRITE);
+        FencedLog owner = recover();
         write(owner, 3);
         for (long end : List.of(Erasure.GENERATION_SPAN, 2 * Erasure.GENERATION_SPAN)) {
             run(owner.deleteUpToOrFail(end)).join();
@@ -74,12 +105,11 @@ class FencedLogRecoveryTest {
         }
         partitions.lose(lostGeneration * Erasure.GENERATION_SPAN / PARTITION_EVENTS);
 
-        assertThat(recover(FencingMode.EVERY_WRITE).cachedLastPartition().highestSequenceNr())
-                .isEqualTo(2 * Erasure.GENERATION_SPAN + 1);
+        assertThat(recover().cachedLastPartition().highestSequenceNr()).isEqualTo(2 * Erasure.GENERATION_SPAN + 1);
     }
 
-    private FencedLog recover(FencingMode fencingMode) {
-        FencedLog log = new FencedLog("a", partitions, PARTITION_EVENTS, fencingMode, () -> {});
+    private FencedLog recover() {
+        FencedLog log = new FencedLog("a", partitions, PARTITION_EVENTS);
         run(log.acquireFence(1)).join();
         return log;
     }

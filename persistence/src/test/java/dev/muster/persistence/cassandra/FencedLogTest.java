@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.build.Seeds;
 import dev.muster.persistence.FencedException;
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.cassandra.SimulatedPartitions.Entry;
 import dev.muster.persistence.plugin.PluginFutures;
 import dev.muster.persistence.store.SerializedEvent;
@@ -14,15 +13,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates thousands of schedules in which several journals compete for one id, on a store whose responses are delayed
- * or lost.
+ * Simulates thousands of schedules in which several journals compete for one id, on tables of version 2 whose
+ * responses are delayed or lost. {@link ProvisionalWritesTest} covers version 3.
  */
 @Tag("extended")
 class FencedLogTest {
@@ -43,67 +41,6 @@ class FencedLogTest {
         }
         assertThat(acknowledged).isGreaterThan(SEEDS);
         assertThat(refused).isGreaterThan(SEEDS / 10);
-    }
-
-    @Test
-    @Tag("slow")
-    void unfenced_owners_recover_the_highest_acknowledged_number_even_after_erasure() {
-        for (int seed = 0; seed < SEEDS; seed++) {
-            Succession succession = new Succession(seed);
-            for (int owner = 0; owner < 5; owner++) {
-                succession.next();
-            }
-        }
-    }
-
-    /** A sequence of owners that never overlap. Each writes until it crashes. */
-    private static final class Succession {
-        private final int seed;
-        private final Random random;
-        private final SimulatedPartitions partitions;
-        private long highest;
-        private long snapshot;
-
-        Succession(int seed) {
-            this.seed = seed;
-            this.random = new Random(seed);
-            this.partitions = new SimulatedPartitions(random, random.nextInt(40));
-        }
-
-        void next() {
-            FencedLog log = new FencedLog("a", partitions, PARTITION_EVENTS, FencingMode.AT_RECOVERY, () -> {});
-            if (!succeeds(log.acquireFence(snapshot))) {
-                return;
-            }
-            assertThat(log.cachedLastPartition().highestSequenceNr())
-                    .as("seed %d: the highest sequence number", seed)
-                    .isGreaterThanOrEqualTo(highest);
-            highest = log.cachedLastPartition().highestSequenceNr();
-            for (int writes = random.nextInt(8); writes > 0; writes--) {
-                if (!succeeds(log.writeOrFail(List.of(Owner.event(highest + 1, highest + 1))))) {
-                    return;
-                }
-                highest++;
-                if (random.nextInt(3) == 0) {
-                    snapshot = highest;
-                    if (!succeeds(log.deleteUpToOrFail(snapshot))) {
-                        return;
-                    }
-                    CompletableFuture<Long> deletedTo = log.readDeletionWatermark(1);
-                    assertThat(succeeds(deletedTo)).isTrue();
-                    assertThat(deletedTo)
-                            .as("seed %d: how far a reader misses events", seed)
-                            .isCompletedWithValue(snapshot);
-                }
-            }
-        }
-
-        private boolean succeeds(CompletableFuture<?> operation) {
-            while (!operation.isDone()) {
-                partitions.step();
-            }
-            return !operation.isCompletedExceptionally();
-        }
     }
 
     /** One simulated schedule. */
@@ -170,11 +107,10 @@ class FencedLogTest {
 
         Owner(Run run) {
             this.run = run;
-            this.log = new FencedLog(
-                    "a", run.partitions, PARTITION_EVENTS, LIFE_SPAN, FencingMode.EVERY_WRITE, () -> {}, loss -> {
-                        run.losses.add(loss.getMessage());
-                        return false;
-                    });
+            this.log = new FencedLog("a", run.partitions, PARTITION_EVENTS, LIFE_SPAN, () -> {}, loss -> {
+                run.losses.add(loss.getMessage());
+                return false;
+            });
         }
 
         void recover() {

@@ -2,7 +2,6 @@ package dev.muster.persistence.cassandra;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.persistence.cassandra.FencedLog.FencingMode;
 import dev.muster.persistence.store.SerializedEvent;
 import dev.muster.persistence.store.SerializedValue;
 import java.util.List;
@@ -13,7 +12,7 @@ import org.apache.pekko.persistence.PersistentRepr;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the number of requests that an id needs after repeated erasures, and that they leave no rows behind. */
 class RepeatedErasureTest {
@@ -21,7 +20,6 @@ class RepeatedErasureTest {
     private static final long SPAN = Erasure.GENERATION_SPAN;
 
     private final SimulatedPartitions partitions = new SimulatedPartitions(new Random(1), 0);
-    private FencingMode fencingMode = FencingMode.EVERY_WRITE;
 
     @ParameterizedTest
     @CsvSource({"1, 6", "30, 12", "1000, 22"})
@@ -62,9 +60,11 @@ class RepeatedErasureTest {
     }
 
     @ParameterizedTest
-    @EnumSource(FencingMode.class)
-    void the_next_erasure_removes_the_rows_of_interrupted_ones(FencingMode mode) {
-        fencingMode = mode;
+    @ValueSource(booleans = {false, true})
+    void the_next_erasure_removes_the_rows_of_interrupted_ones(boolean isUpgraded) {
+        if (isUpgraded) {
+            partitions.upgrade();
+        }
         FencedLog first = recovered();
         write(first, 1);
         partitions.failErasing(true);
@@ -127,7 +127,7 @@ class RepeatedErasureTest {
     }
 
     private FencedLog newLog() {
-        return new FencedLog("a", partitions, PARTITION_EVENTS, fencingMode, () -> {});
+        return new FencedLog("a", partitions, PARTITION_EVENTS);
     }
 
     private <T> T result(CompletableFuture<T> operation) {

@@ -1,14 +1,19 @@
 package dev.muster.persistence.cassandra;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.muster.persistence.UnknownOutcomeException;
-import dev.muster.persistence.cassandra.FencedLog.Head;
-import dev.muster.persistence.cassandra.FencedLog.Tail;
 import dev.muster.persistence.store.SerializedEvent;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -26,9 +31,15 @@ final class SimulatedPartitions implements PartitionStore {
 
     private int requests;
     private boolean isErasingFailing;
+    private final Map<UUID, Long> takeovers = new HashMap<>();
+    private Optional<TakeoverCounter> ownTakeovers = Optional.empty();
 
     /** An event stored in a partition. */
-    record Entry(long sequenceNr, long epoch, Object payload) {}
+    record Entry(long sequenceNr, long epoch, Object payload, long writeFirst, long writeLast) {
+        StoredRow row() {
+            return new StoredRow(sequenceNr, epoch, writeFirst, writeLast);
+        }
+    }
 
     private record State(Head head, List<Entry> entries) {}
 
@@ -37,6 +48,8 @@ final class SimulatedPartitions implements PartitionStore {
         private State made = new State(Head.NONE, List.of());
         private State shown = made;
         private long erasedTo;
+        private long mark;
+        private long releasedAt;
     }
 
     SimulatedPartitions(RandomGenerator random, int cutShortPercent) {
@@ -61,6 +74,19 @@ final class SimulatedPartitions implements PartitionStore {
     /** Sets the share of conditional updates that time out from now on. */
     void cutShort(int percent) {
         cutShortPercent = percent;
+    }
+
+    /** Lets the following recoveries write provisional rows. {@link ReplicatedPartitions} models their faults. */
+    void upgrade() {
+        UUID writer = new UUID(0, 1);
+        ownTakeovers = Optional.of(new TakeoverCounter(writer, () -> readTakeovers(writer)));
+    }
+
+    /** Adds an event without touching the head, as earlier releases could. */
+    void addUnfenced(long partitionNr, long epoch, SerializedEvent event) {
+        Stored stored = at(new PartitionKey("", partitionNr));
+        stored.made = new State(stored.made.head(), with(stored.made.entries(), epoch, List.of(event), false));
+        completed(stored);
     }
 
     void lose(long partitionNr) {
@@ -101,12 +127,12 @@ final class SimulatedPartitions implements PartitionStore {
 
     @Override
     public CompletableFuture<Head> readHead(PartitionKey partition) {
-        return eventually(() -> plain(at(partition)).head());
+        return eventually(() -> withMark(partition, plain(at(partition)).head()));
     }
 
     @Override
     public CompletableFuture<Head> readHeadSerially(PartitionKey partition) {
-        return eventually(() -> completed(at(partition)).head());
+        return eventually(() -> withMark(partition, completed(at(partition)).head()));
     }
 
     @Override
@@ -128,14 +154,53 @@ final class SimulatedPartitions implements PartitionStore {
     }
 
     @Override
-    public CompletableFuture<Boolean> insertUnfencedOrFail(
+    public CompletableFuture<Optional<TakeoverCounter>> ownTakeovers() {
+        return completedFuture(ownTakeovers);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> insertProvisionalOrFail(
             PartitionKey partition, long epoch, List<SerializedEvent> events) {
         return eventually(() -> {
             Stored stored = at(partition);
-            stored.made = new State(stored.made.head(), with(stored.made.entries(), epoch, events));
+            stored.made = new State(stored.made.head(), with(stored.made.entries(), epoch, events, true));
             completed(stored);
             return true;
         });
+    }
+
+    @Override
+    public CompletableFuture<?> markClosed(PartitionKey partition, long epoch) {
+        return eventually(
+                () -> at(partition).mark = Math.max(at(partition).mark, CassandraEventTable.closedMark(epoch)));
+    }
+
+    @Override
+    public CompletableFuture<?> markReleased(PartitionKey partition, long epoch, long lastSequenceNr) {
+        return eventually(() -> {
+            Stored stored = at(partition);
+            if (stored.mark < CassandraEventTable.releasedMark(epoch)) {
+                stored.mark = CassandraEventTable.releasedMark(epoch);
+                stored.releasedAt = lastSequenceNr;
+            }
+            return true;
+        });
+    }
+
+    @Override
+    public CompletableFuture<Long> readTakeovers(UUID writer) {
+        return eventually(() -> takeovers.getOrDefault(writer, 0L));
+    }
+
+    @Override
+    public CompletableFuture<?> raiseTakeovers(UUID writer, long count) {
+        return eventually(() -> takeovers.merge(writer, count, Math::max));
+    }
+
+    private Head withMark(PartitionKey partition, Head head) {
+        return head.equals(Head.NONE)
+                ? head
+                : CassandraEventTable.withMark(head, at(partition).mark, at(partition).releasedAt);
     }
 
     @Override
@@ -145,12 +210,12 @@ final class SimulatedPartitions implements PartitionStore {
     }
 
     @Override
-    public CompletableFuture<Long> readHighestSequenceNr(PartitionKey partition, long above) {
+    public CompletableFuture<?> readRowsDescending(PartitionKey partition, long above, Predicate<StoredRow> needsMore) {
         return eventually(() -> plain(at(partition)).entries().stream()
-                .mapToLong(Entry::sequenceNr)
-                .filter(sequenceNr -> sequenceNr > Math.max(above, at(partition).erasedTo))
-                .max()
-                .orElse(0));
+                .filter(entry -> entry.sequenceNr() > Math.max(above, at(partition).erasedTo))
+                .sorted(Comparator.comparingLong(Entry::sequenceNr).reversed())
+                .map(Entry::row)
+                .allMatch(needsMore));
     }
 
     @Override
@@ -198,11 +263,11 @@ final class SimulatedPartitions implements PartitionStore {
     private boolean make(HeadUpdate update) {
         Stored stored = at(update.partition());
         completed(stored);
-        if (!stored.made.head().equals(update.before())) {
+        if (!stored.made.head().matches(update.before())) {
             return false;
         }
         stored.made = new State(
-                update.after(), with(stored.made.entries(), update.after().epoch(), update.events()));
+                update.after(), with(stored.made.entries(), update.after().epoch(), update.events(), false));
         return true;
     }
 
@@ -219,10 +284,13 @@ final class SimulatedPartitions implements PartitionStore {
         return partitions.computeIfAbsent(partition.partitionNr(), number -> new Stored());
     }
 
-    private static List<Entry> with(List<Entry> entries, long epoch, List<SerializedEvent> events) {
+    private static List<Entry> with(
+            List<Entry> entries, long epoch, List<SerializedEvent> events, boolean isProvisional) {
+        long first = isProvisional ? events.get(0).sequenceNr() : 0;
+        long last = isProvisional ? events.get(events.size() - 1).sequenceNr() : 0;
         List<Entry> all = new ArrayList<>(entries);
         events.forEach(event ->
-                all.add(new Entry(event.sequenceNr(), epoch, event.event().payload())));
+                all.add(new Entry(event.sequenceNr(), epoch, event.event().payload(), first, last)));
         return List.copyOf(all);
     }
 }

@@ -7,6 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import dev.muster.cassandra.CassandraServer;
+import dev.muster.cassandra.PreviousSchema;
 import dev.muster.cassandra.SharedCassandraServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -44,13 +45,30 @@ public final class TestCassandra {
     /** Like {@link #keyspace(String)}, but with only two events per partition. */
     public static Config keyspaceOfSmallPartitions(String name) {
         Config config = keyspace(name);
-        Config driver = config.withFallback(ConfigFactory.load()).getConfig(DriverSettings.ROOT);
         prepare(name + ", small partitions", () -> {
-            try (CqlSession session = DriverSessions.open(driver).join()) {
+            try (CqlSession session = connect(config)) {
                 session.execute("UPDATE " + name + ".store SET partition_events = 2 WHERE name = 'muster'");
             }
         });
         return config;
+    }
+
+    /** Like {@link #keyspace(String)}, but with the tables of version 2, in which every write is conditional. */
+    public static Config keyspaceOfPreviousVersion(String name) {
+        Config config = keyspace(name, server().address());
+        prepare(name, () -> {
+            try (CqlSession session = connect(config)) {
+                session.setSchemaMetadataEnabled(false);
+                PreviousSchema.statements(name, 1)
+                        .forEach(cql -> session.execute(CassandraSchema.withSchemaTimeout(cql)));
+            }
+        });
+        return config;
+    }
+
+    public static CqlSession connect(Config config) {
+        return DriverSessions.open(config.withFallback(ConfigFactory.load()).getConfig(DriverSettings.ROOT))
+                .join();
     }
 
     /** Runs a preparation once per process, retrying while the server is too busy to respond in time. */

@@ -107,12 +107,7 @@ public final class Consumers implements NodeFeature {
             return; // The node may have no journal, so its event log must not be opened.
         }
         for (ConsumerDefinition<?> definition : definitions) {
-            String typeName = node.sharding().storedName(definition.entityClass());
-            requireFencedWrites(
-                    NodeStore.of(node.system()).provider(),
-                    node.system().settings().config(),
-                    definition.name(),
-                    typeName);
+            String unused = node.sharding().storedName(definition.entityClass());
         }
         attach(new NodeConsumerHost(node));
     }
@@ -129,16 +124,6 @@ public final class Consumers implements NodeFeature {
         onShareHeld = host::onShareHeld;
     }
 
-    /**
-     * Rejects an entity type with unfenced writes, because a stale writer could replace events that the consumer has
-     * already handled.
-     */
-    static void requireFencedWrites(StoreProvider store, Config config, String name, String typeName) {
-        store.whyWritesAreUnfenced(config, typeName).ifPresent(reason -> {
-            throw new IllegalArgumentException(
-                    "the consumer [" + name + "] cannot read the events of " + typeName + ": " + reason);
-        });
-    }
 
     /**
      * Activates every share of every consumer. Shares are remembered entities, so afterward they restart automatically

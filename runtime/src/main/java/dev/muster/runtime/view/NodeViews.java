@@ -97,7 +97,6 @@ public final class NodeViews implements AutoCloseable {
         DatabaseStore store = hasStore ? NodeStore.open(system) : null;
         ViewStore rows = store == null ? null : openRows(system, store, database, !tables.isEmpty());
         this.host = store == null || rows == null ? null : new NodeViewHost(system, store, rows);
-        tables.values().forEach(this::requireFencedWrites);
         this.owner = database == null || !hasStore
                 ? TableName.OWN_STORE
                 : TableName.ownerOf(system.settings().config().getString(NodeStore.JOURNAL_IDENTITY_KEY));
@@ -120,16 +119,6 @@ public final class NodeViews implements AutoCloseable {
         return database == null ? own.orElse(null) : PostgresqlViewStore.on(database, system);
     }
 
-    /** A stale writer could replace events without raising the entity's version. */
-    private void requireFencedWrites(TableName table) {
-        NodeStore.of(system)
-                .provider()
-                .whyWritesAreUnfenced(system.settings().config(), table.entityType())
-                .ifPresent(reason -> {
-                    throw new StartFailure(
-                            "the view [" + table.view() + "] cannot list " + table.entityType() + ": " + reason);
-                });
-    }
 
     /** Starts the background work. Call this once, when the node has joined its cluster. */
     public synchronized void start(Membership membership, Set<String> hostedTypes) {

@@ -254,20 +254,6 @@ class ConsumersTest {
                 .hasMessageContaining("Order is not an entity type of this node");
     }
 
-    @Test
-    void an_entity_type_with_unfenced_writes_cannot_have_consumers() {
-        StoreProvider store = new CassandraProvider();
-        Config config = ConfigFactory.parseString("""
-                        muster.persistence.cassandra.stale-writes-found-at-recovery = [Order]
-                        datastax-java-driver.basic.contact-points = ["127.0.0.1:9042"]
-                        datastax-java-driver.basic.load-balancing-policy.local-datacenter = here
-                        """).withFallback(ConfigFactory.load());
-
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> Consumers.requireFencedWrites(store, config, "bills", "Order"))
-                .withMessageContaining("remove the type from that list");
-        Consumers.requireFencedWrites(store, config, "bills", "Bill");
-    }
 
     private Node.Builder builder() {
         return Node.named("demo")

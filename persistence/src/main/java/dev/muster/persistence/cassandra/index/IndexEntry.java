@@ -12,14 +12,13 @@ import java.util.UUID;
  * <p>The cell timestamp of the row encodes the kind of entry, so that the table needs no additional column:
  *
  * <ul>
- *   <li>An <b>announcement</b> precedes a fenced write. Its timestamp is one day after its second, in microseconds,
+ *   <li>An <b>announcement</b> precedes a write. Its timestamp is one day after its second, in microseconds,
  *       plus the last six digits of the writer's epoch. A stale owner therefore cannot overwrite the entry of its
  *       successor.
  *   <li>A <b>reindexed</b> entry is added by recovery. Its timestamp is an hour after its second, plus one microsecond
  *       for each second since the original write. Earlier releases use the time of that write in milliseconds, which a
  *       guardrail on old timestamps refuses.
- *   <li>Any other entry has a timestamp near its second, in microseconds. Unfenced types and earlier releases write
- *       those.
+ *   <li>Any other entry has a timestamp near its second, in microseconds. Earlier releases wrote those.
  * </ul>
  *
  * <p>The announcement of an <b>erasure</b> has the generation's end as its first sequence number, which sorts it
@@ -58,11 +57,6 @@ public record IndexEntry(
                 firstSequenceNr,
                 lastSequenceNr,
                 reindexedBase(second) + Math.max(0, second - storedMillis / 1000));
-    }
-
-    public static IndexEntry ofUnfencedWrite(
-            long second, String persistenceId, long firstSequenceNr, long lastSequenceNr) {
-        return new IndexEntry(second, persistenceId, firstSequenceNr, lastSequenceNr, second * MICROS_PER_SECOND);
     }
 
     private static long announcementTimestamp(long second, long epoch) {

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * Adds entries to the {@link EventIndex}. An entry is valid only if its second was still open after it was written;
  * otherwise it is written again under a later second. Thread safe.
  *
- * <p>A fenced write is announced before it is made, so a node that dies between the two steps leaves no event without
+ * <p>A write is announced before it is made, so a node that dies between the two steps leaves no event without
  * an entry.
  *
  * <p>To save requests, the last closed second is cached for {@link #CLOSED_SECOND_TTL}. That is safe because a reader
@@ -71,20 +71,9 @@ public final class IndexWriter {
         return reindexIfSecondClosed(writeClock, announced, 0);
     }
 
-    /** Indexes the events of an unfenced write in parallel with the write, and completes when both are done. */
-    public CompletableFuture<IndexEntry> addDuringWrite(
-            WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, CompletableFuture<Boolean> write) {
-        IndexEntry entry = IndexEntry.ofUnfencedWrite(
-                chooseOpenSecond(writeClock, 0), writeClock.persistenceId(), firstSequenceNr, lastSequenceNr);
-        // The event write is the first operand of {@code thenCombine}, so that its failure is the one reported if the
-        // index write fails too.
-        return write.thenCombine(index.addOrFail(entry), (stored, added) -> entry)
-                .thenCompose(added -> reindexIfSecondClosed(writeClock, added, 0));
-    }
-
     /**
-     * Indexes the last write of a recovered entity again. Its writer may have crashed before indexing it, if it skipped
-     * the ownership check or ran an earlier release.
+     * Indexes the last write of a recovered entity again. Its writer may have crashed before indexing it, if it ran an
+     * earlier release.
      */
     public CompletableFuture<IndexEntry> reindex(
             WriteClock writeClock, long firstSequenceNr, long lastSequenceNr, long storedMillis) {

@@ -147,7 +147,6 @@ public final class NodeEntities {
                     ProtocolRegistry.of(system).messageLimit(),
                     environment,
                     ProtocolRegistry.of(system).rollout(type.name()),
-                    node,
                     outboxSender,
                     ReplyRetentionReader.read(system.settings().config()),
                     rebuildLimiter);

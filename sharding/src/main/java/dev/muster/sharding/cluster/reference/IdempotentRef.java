@@ -29,7 +29,6 @@ record IdempotentRef<E extends Entity<E>>(
 
     IdempotentRef {
         gateway.protocol().requireIdempotencySupport();
-        gateway.typeContext().requireJournalFence();
     }
 
     @Override

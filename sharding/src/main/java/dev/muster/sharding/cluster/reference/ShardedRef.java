@@ -301,7 +301,6 @@ public final class ShardedRef<E extends Entity<E>>
     @Override
     public EncodedValue encodeRequest(Object request) {
         gateway.protocol().requireInboxSupport();
-        gateway.typeContext().requireJournalFence();
         EncodedValue encoded =
                 gateway.typeContext().requireFits(request, gateway.protocol().encodeStoredRequest(request));
         return gateway.typeContext().rollout().chooseRequestEncoding(gateway.protocol(), request, encoded);

@@ -20,7 +20,6 @@ import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.cluster.transport.StreamTransport;
 import dev.muster.sharding.cluster.transport.TransportHandler;
-import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.foundation.memory.EntityMemory;
@@ -60,7 +59,7 @@ import org.slf4j.Logger;
  * The sharding state that all entity types on one node share: the node's identity and lease, its regions, the transport
  * to other nodes, and the {@link ShardControlActor}. Thread safe.
  */
-public final class ShardingNode implements TransportHandler, ClusterFeatures, EntityGateway.Directory {
+public final class ShardingNode implements TransportHandler, EntityGateway.Directory {
     /** The maximum interval between a sender's locate requests for a shard. */
     static final Duration MAX_LOCATE_BACKOFF = Duration.ofSeconds(1);
     /** The attempt number of a locate request that only starts its shard. */
@@ -86,9 +85,8 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
 
     private final Map<String, HandOffCoordinator> handOffs = new ConcurrentHashMap<>();
     /** The entity types without a journal fence, whose events a former owner may still write. */
-    private final Set<String> unfencedTypes;
-
     private final boolean keepsRollback;
+
     private final Set<String> retiredTypes;
     private final Set<String> typesWithOtherKey = ConcurrentHashMap.newKeySet();
     private final Observers observers;
@@ -112,7 +110,6 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         this.system = system;
         this.cluster = cluster;
         Config config = system.settings().config();
-        this.unfencedTypes = readUnfencedTypes(config);
         this.keepsRollback = config.hasPath(KEEP_ROLLBACK_KEY) && config.getBoolean(KEEP_ROLLBACK_KEY);
         this.retiredTypes =
                 config.hasPath(RETIRED_TYPES_KEY) ? Set.copyOf(config.getStringList(RETIRED_TYPES_KEY)) : Set.of();
@@ -482,11 +479,6 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         return MessageRoles.maxMessageBytes(rolesOf(node));
     }
 
-    @Override
-    public boolean supportsJournalFence(String typeName) {
-        return !unfencedTypes.contains(typeName) && !unfencedTypes.contains("*");
-    }
-
     /**
      * Returns whether an entity type is permanently retired: it is listed in {@code muster.retired-types}, no member
      * hosts it, and no rollback can bring it back.
@@ -496,13 +488,6 @@ public final class ShardingNode implements TransportHandler, ClusterFeatures, En
         return retiredTypes.contains(typeName)
                 && !keepsRollback
                 && allMembersMatch(roles -> !TypeRoles.hostsType(roles, typeName));
-    }
-
-    private static Set<String> readUnfencedTypes(Config config) {
-        String store = "muster.persistence.cassandra";
-        return config.getString("pekko.persistence.journal.plugin").startsWith(store)
-                ? Set.copyOf(config.getStringList(store + ".stale-writes-found-at-recovery"))
-                : Set.of();
     }
 
     private boolean allMembersMatch(Predicate<Set<String>> rolePredicate) {

@@ -293,7 +293,6 @@ final class Commit {
         return state == State.STARTED
                 && !isErasure()
                 && versionBefore != EntityStorage.UNKNOWN_VERSION
-                && hasWriteFence()
                 && !instance.behavior().resumesOwnWork();
     }
 
@@ -395,20 +394,13 @@ final class Commit {
                 && switch (failure) {
                     case NOT_STARTED -> true;
                     // A restart for an erasure that has been stored would revive the entity.
-                    case UNCLEAR -> !isErasure() && hasWriteFence() && mailbox.tryAwaitRecovery(tell, versionBefore);
+                    case UNCLEAR -> !isErasure() && mailbox.tryAwaitRecovery(tell, versionBefore);
                     case FINAL -> false;
                 };
     }
 
     private static boolean mustNotRunAgain(Turn turn) {
         return turn instanceof RequestTurn request && request.mustNotRunAgain();
-    }
-
-    private boolean hasWriteFence() {
-        return protocol().isDurable()
-                || instance.typeContext()
-                        .features()
-                        .supportsJournalFence(protocol().name());
     }
 
     private static void putBack(Turn turn) {

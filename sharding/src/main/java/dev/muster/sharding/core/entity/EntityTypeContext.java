@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * @param messageLimit the maximum size of a request or a reply
  * @param environment provides the clock and references to other entities
  * @param rollout tracks whether another release also hosts this type
- * @param features the features that all members support
  * @param outboxSender delivers outbox messages
  * @param retention how long stored replies are kept
  * @param rebuildLimiter lets only one entity on the node replay a long event history at a time
@@ -43,7 +42,6 @@ public record EntityTypeContext(
         MessageLimit messageLimit,
         EntityEnvironment environment,
         RolloutGuard rollout,
-        ClusterFeatures features,
         OutboxSender outboxSender,
         ReplyRetention retention,
         RebuildLimiter rebuildLimiter) {
@@ -90,20 +88,6 @@ public record EntityTypeContext(
         // Most text takes one byte per character, not three.
         int bytes = Math.max(0, SizeEstimator.bytesIfSmall(payload)) / 2;
         return new RequestDelivery(typeName(), entityId, payload, replyTo, key, trace, bytes);
-    }
-
-    /**
-     * Checks that a former owner cannot overwrite acknowledged writes of this type. Stored replies, the outbox, the
-     * inbox and reminders depend on that.
-     *
-     * @throws IllegalStateException if the journal fence is disabled for this type
-     */
-    public void requireJournalFence() {
-        if (protocol.isEventSourced() && !features.supportsJournalFence(typeName())) {
-            throw new IllegalStateException(typeName() + " cannot use once(...), stored messages or reminders: "
-                    + "muster.persistence.cassandra.stale-writes-found-at-recovery allows a former owner's "
-                    + "writes to replace acknowledged ones; remove the type from that list");
-        }
     }
 
     /** Encodes a reply, or returns the failure for its caller if that is impossible. */

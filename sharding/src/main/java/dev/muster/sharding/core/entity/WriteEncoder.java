@@ -115,9 +115,6 @@ final class WriteEncoder {
         requireOwnTurn(turn);
         ErasureOrder.requireNoHold(turn);
         String trace = turn.observation().beginWrite();
-        if (!behavior.pendingDeliveryEntries().isEmpty()) {
-            typeContext.requireJournalFence();
-        }
         DeliveryTracker tracker = behavior.pendingDeliveryEntries().isEmpty()
                 ? instance.trackerIfPresent()
                 : instance.getOrCreateTracker();

@@ -18,7 +18,6 @@ import dev.muster.sharding.core.behavior.EntityEnvironment;
 import dev.muster.sharding.core.delivery.ReplyRetention;
 import dev.muster.sharding.core.delivery.ReplyRetentionReader;
 import dev.muster.sharding.core.entity.Activation;
-import dev.muster.sharding.core.entity.ClusterFeatures;
 import dev.muster.sharding.core.entity.EntityTypeContext;
 import dev.muster.sharding.core.entity.OutboxSender;
 import dev.muster.sharding.core.shard.OverdueWork;
@@ -71,8 +70,7 @@ import scala.concurrent.ExecutionContext;
  * while it still runs; see {@link NodeOutages}. The test has a node of its own, which hosts no entities and never
  * fails. Not thread safe.
  */
-public final class SimulatedNode
-        implements WorkflowEnvironment, EntityExecutor, EntityGateway.Directory, ClusterFeatures {
+public final class SimulatedNode implements WorkflowEnvironment, EntityExecutor, EntityGateway.Directory {
     /** The index of the test's node. */
     static final int TEST_INDEX = -1;
 
@@ -145,7 +143,6 @@ public final class SimulatedNode
                             protocols.messageLimit(),
                             environment,
                             protocols.rollout(type.name()),
-                            this,
                             outboxSender,
                             retention,
                             rebuildLimiter));

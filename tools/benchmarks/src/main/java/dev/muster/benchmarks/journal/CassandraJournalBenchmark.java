@@ -17,12 +17,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@code cassandra} case. Compares three journals on one server: Muster's with fencing on every write, Muster's
- * with fencing at recovery, and pekko-persistence-cassandra. It measures their write throughput, and then how many
+ * The {@code cassandra} case. Compares Muster's journal with pekko-persistence-cassandra on one server: with the default
+ * settings, without the event index, and on tables of version 2. It measures writes and activations, and then how many
  * acknowledged events each loses when two nodes write to the same entity.
  */
 public final class CassandraJournalBenchmark {
-    private static final List<String> SUBJECTS = List.of("every-write", "at-recovery", "plugin");
+    private static final List<String> SUBJECTS = List.of("no-index", "default", JournalNode.VERSION_2, "plugin");
+    private static final int ACTIVATED_ENTITIES = 500;
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(3);
 
     private final BenchOptions options;
@@ -53,9 +54,10 @@ public final class CassandraJournalBenchmark {
                         BenchProcess.startAndAwaitReady(name, JournalNode.class, BenchCluster.JVM_FLAGS, params)));
             }
             CassandraJournalBenchmark benchmark = new CassandraJournalBenchmark(options, sheet);
-            for (int entities : options.intValues("entities", new Defaults("1,100", "10"), 10_000)) {
+            for (int entities : options.intValues("entities", new Defaults("1,100,1000", "10"), 10_000)) {
                 benchmark.measureWrites(subjects, entities);
             }
+            benchmark.measureActivations(subjects);
             benchmark.measureConcurrentWriters(subjects);
         } finally {
             subjects.forEach(journalProcess -> journalProcess.child().close());
@@ -80,6 +82,21 @@ public final class CassandraJournalBenchmark {
                     sheet.add(cell, "p50 ms", journalProcess.name(), result.getDouble("p50"));
                     sheet.add(cell, "p99 ms", journalProcess.name(), result.getDouble("p99"));
                     sheet.add(cell, "CPU us", journalProcess.name(), result.getDouble("cpu"));
+                }
+            }
+        }
+    }
+
+    private void measureActivations(List<JournalProcess> subjects) throws IOException, InterruptedException {
+        int rounds = options.intValue("rounds", new Defaults("5", "1"), 1000);
+        for (int round = -1; round < rounds; round++) {
+            for (JournalProcess journalProcess : RoundOrder.forRound(subjects, round + 1)) {
+                NamedValues request = NamedValues.empty()
+                        .with("round", journalProcess.name() + "-activation-" + round)
+                        .with("entities", ACTIVATED_ENTITIES);
+                NamedValues result = journalProcess.child().ask("activate", request, COMMAND_TIMEOUT);
+                if (round >= 0) {
+                    sheet.add("activation and passivation", "entities/s", journalProcess.name(), result.getDouble("rate"));
                 }
             }
         }

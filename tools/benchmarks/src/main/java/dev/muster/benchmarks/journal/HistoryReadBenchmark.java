@@ -107,7 +107,7 @@ public final class HistoryReadBenchmark {
 
     private void writeHistory() {
         session.execute("UPDATE muster.store SET made_second = ? WHERE name = 'muster'", firstSecond);
-        PreparedStatement event = session.prepare("INSERT INTO muster.event (persistence_id, partition_nr, sequence_nr,"
+        PreparedStatement event = session.prepare("INSERT INTO muster.event (persistence_id, part_nr, sequence_nr,"
                 + " epoch, writer_uuid, adapter_manifest, timestamp, serializer_id, serializer_manifest, payload)"
                 + " VALUES (?, 0, ?, 1, 'writer', '', ?, ?, '', ?)");
         PreparedStatement entry = session.prepare("INSERT INTO muster.news"
@@ -158,7 +158,7 @@ public final class HistoryReadBenchmark {
 
     private Source<Boolean, ?> readByKey() {
         PreparedStatement query = session.prepare(
-                "SELECT payload FROM muster.event WHERE persistence_id = ? AND partition_nr = 0 AND sequence_nr = ?");
+                "SELECT payload FROM muster.event WHERE persistence_id = ? AND part_nr = 0 AND sequence_nr = ?");
         return Source.range(0, events - 1)
                 .mapAsync(
                         PARALLEL_REQUESTS,

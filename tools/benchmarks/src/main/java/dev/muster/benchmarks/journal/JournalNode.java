@@ -1,5 +1,12 @@
 package dev.muster.benchmarks.journal;
 
+import com.datastax.oss.driver.api.core.cql.SimpleStatement;
+import com.datastax.oss.driver.api.core.CqlSession;
+import java.time.Duration;
+import org.apache.pekko.pattern.Patterns;
+import dev.muster.persistence.cassandra.DriverSettings;
+import dev.muster.persistence.cassandra.DriverSessions;
+import dev.muster.cassandra.PreviousSchema;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.benchmarks.measure.Percentile;
@@ -20,7 +27,11 @@ import org.apache.pekko.actor.ActorSystem;
  * is used only to measure concurrent writers.
  */
 public final class JournalNode {
+    /** The subject with the default settings on tables that have not been upgraded. */
+    static final String VERSION_2 = "version-2";
+
     private static final long TIMEOUT_SECONDS = 60;
+    private static final int ACTIVATION_CYCLES = 3;
 
     private final ActorSystem first;
     private final ActorSystem second;
@@ -34,16 +45,30 @@ public final class JournalNode {
     public static void main(String[] arguments) {
         ChildCommandServer.serve(() -> {
             NamedValues params = NamedValues.parse(arguments[0]);
-            JournalNode node = new JournalNode(config(params.getString("subject"), params.getString("server")));
+            Config config = config(params.getString("subject"), params.getString("server"));
+            if (params.getString("subject").equals(VERSION_2)) {
+                createPreviousTables(config);
+            }
+            JournalNode node = new JournalNode(config);
             return new ChildCommandServer()
                     .on("write", node::measureWrites)
+                    .on("activate", node::measureActivations)
                     .on("overlap", node::measureConcurrentWriters);
         });
     }
 
+    private static void createPreviousTables(Config config) {
+        try (CqlSession session = DriverSessions.open(config.getConfig(DriverSettings.ROOT)).join()) {
+            for (String cql : PreviousSchema.statements("previous", 1)) {
+                session.execute(SimpleStatement.newInstance(cql).setTimeout(Duration.ofSeconds(TIMEOUT_SECONDS)));
+            }
+        }
+    }
+
     private static Config config(String subject, String server) {
         String plugin = subject.equals("plugin") ? "pekko.persistence.cassandra" : "muster.persistence.cassandra";
-        String fencedAtRecovery = subject.equals("at-recovery") ? "\"*\"" : "";
+        String keyspace = subject.equals(VERSION_2) ? "previous" : "muster";
+        String withoutIndex = subject.equals("no-index") ? "muster.persistence.cassandra.journal.event-log = null" : "";
         return ConfigFactory.parseString("""
                         pekko.persistence.journal.plugin = "%s.journal"
                         pekko.persistence.snapshot-store.plugin = "%s.snapshot"
@@ -51,12 +76,11 @@ public final class JournalNode {
                         pekko.persistence.cassandra.snapshot { keyspace-autocreate = true, tables-autocreate = true }
                         pekko.persistence.cassandra.events-by-tag.enabled = false
                         pekko.loglevel = OFF
-                        muster.persistence.cassandra { schema = created, stale-writes-found-at-recovery = [%s] }
-                        muster.persistence.cassandra.journal.replay-filter.mode = repair-by-discard-old
-                        muster.persistence.cassandra.journal.event-log = null
+                        muster.persistence.cassandra { schema = created, keyspace = %s }
+                        %s
                         datastax-java-driver.basic.contact-points = ["%s"]
                         datastax-java-driver.basic.load-balancing-policy.local-datacenter = datacenter1
-                        """.formatted(plugin, plugin, fencedAtRecovery, server))
+                        """.formatted(plugin, plugin, keyspace, withoutIndex, server))
                 .withFallback(ConfigFactory.load());
     }
 
@@ -66,16 +90,7 @@ public final class JournalNode {
      */
     private NamedValues measureWrites(NamedValues request) throws Exception {
         List<EventWriterActor.WriterResults> logs = new ArrayList<>();
-        List<ActorRef> writers = new ArrayList<>();
-        for (int index = 0; index < request.getInt("entities"); index++) {
-            EventWriterActor.WriterResults writerResults = EventWriterActor.WriterResults.of("");
-            logs.add(writerResults);
-            writers.add(first.actorOf(
-                    EventWriterActor.props("bench|" + request.getString("round") + "-" + index, writerResults)));
-        }
-        for (EventWriterActor.WriterResults writerResults : logs) {
-            await(writerResults.recovered());
-        }
+        List<ActorRef> writers = activate(request, logs);
         long cpuBefore = HostMachine.processCpuNanos();
         long startNanos = System.nanoTime();
         long endNanos = startNanos + TimeUnit.SECONDS.toNanos(request.getInt("seconds"));
@@ -97,6 +112,43 @@ public final class JournalNode {
                 .with("p50", Percentile.of(millis, 0.5))
                 .with("p99", Percentile.of(millis, 0.99))
                 .with("cpu", cpuNanos / 1e3 / millis.length);
+    }
+
+    /** Starts and stops entities that have a few events each, and returns how many start per second. */
+    private NamedValues measureActivations(NamedValues request) throws Exception {
+        List<EventWriterActor.WriterResults> logs = new ArrayList<>();
+        List<ActorRef> writers = activate(request, logs);
+        EventWriterActor.WriteUntil once = new EventWriterActor.WriteUntil(System.nanoTime() + 200_000_000);
+        writers.forEach(writer -> writer.tell(once, ActorRef.noSender()));
+        for (EventWriterActor.WriterResults writerResults : logs) {
+            await(writerResults.done());
+        }
+        stop(writers);
+        long startNanos = System.nanoTime();
+        for (int cycle = 0; cycle < ACTIVATION_CYCLES; cycle++) {
+            stop(activate(request, new ArrayList<>()));
+        }
+        return NamedValues.empty().with("rate", ACTIVATION_CYCLES * writers.size() * 1e9 / (System.nanoTime() - startNanos));
+    }
+
+    private List<ActorRef> activate(NamedValues request, List<EventWriterActor.WriterResults> logs) throws Exception {
+        List<ActorRef> writers = new ArrayList<>();
+        for (int index = 0; index < request.getInt("entities"); index++) {
+            EventWriterActor.WriterResults writerResults = EventWriterActor.WriterResults.of("");
+            logs.add(writerResults);
+            writers.add(first.actorOf(
+                    EventWriterActor.props("bench|" + request.getString("round") + "-" + index, writerResults)));
+        }
+        for (EventWriterActor.WriterResults writerResults : logs) {
+            await(writerResults.recovered());
+        }
+        return writers;
+    }
+
+    private static void stop(List<ActorRef> writers) throws Exception {
+        await(CompletableFuture.allOf(writers.stream()
+                .map(writer -> Patterns.gracefulStop(writer, Duration.ofSeconds(TIMEOUT_SECONDS)).toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new)));
     }
 
     /**
