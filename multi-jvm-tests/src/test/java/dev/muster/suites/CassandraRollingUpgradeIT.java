@@ -1,5 +1,9 @@
 package dev.muster.suites;
 
+import dev.muster.testkit.Release;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.util.List;
+import dev.muster.persistence.cassandra.KeyspaceUpgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.datastax.oss.driver.api.core.CqlSession;
@@ -42,6 +46,46 @@ class CassandraRollingUpgradeIT {
             })
     void the_previous_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
         new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 3,
+            entities = Ledger.class,
+            setup = OnCassandra.class,
+            release = FormerMuster.PREVIOUS,
+            jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=switches"})
+    void the_keyspace_switches_under_load_and_a_frozen_old_node_does_no_harm(Cluster cluster, History history)
+            throws Exception {
+        cluster.awaitAllUp();
+        List<String> upgrade = List.of(
+                "--apply", "--keyspace", "switches", "--servers", SharedCassandraServer.findOrStart().address());
+        List<ClusterNode> upgraded = cluster.nodes("n1", "n2");
+        ClusterNode old = cluster.node("n3");
+        for (ClusterNode node : upgraded) {
+            node.stop();
+            node.restart(Release.present());
+            cluster.awaitAllUp();
+        }
+        try (Load load = Load.begin(history, upgraded)) {
+            load.awaitAcknowledged(cluster, 200);
+            assertThatThrownBy(() -> KeyspaceUpgrade.run(upgrade))
+                    .hasMessageContaining("earlier release of Muster: " + old.address() + " of [");
+            old.pause();
+            cluster.awaitUp(upgraded, Cluster.PATIENCE);
+            cluster.await("the keyspace is upgraded", Cluster.PATIENCE, () -> KeyspaceUpgrade.run(upgrade).contains("fast fence"));
+            load.awaitAcknowledged(cluster, 200);
+            old.resume();
+            old.awaitTerminated(Cluster.PATIENCE);
+            old.kill();
+            old.restart(Release.present());
+            cluster.awaitAllUp();
+            load.awaitAcknowledged(cluster, 400);
+        }
+        Audit.requireValid(cluster, cluster.node("n1"), history);
+        try (CqlSession session = OnCassandra.connect()) {
+            assertThat(session.execute("SELECT write_first FROM switches.event").all()).anyMatch(row -> !row.isNull(0));
+        }
     }
 
     /** Combines {@link Visits.Remembered} with Cassandra as the store. */
