@@ -1,21 +1,21 @@
 package dev.muster.suites;
 
-import dev.muster.testkit.Release;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.util.List;
-import dev.muster.persistence.cassandra.KeyspaceUpgrade;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.datastax.oss.driver.api.core.CqlSession;
 import dev.muster.cassandra.SharedCassandraServer;
+import dev.muster.persistence.cassandra.KeyspaceUpgrade;
 import dev.muster.runtime.Node;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.NodeSetup;
+import dev.muster.testkit.Release;
 import dev.muster.testkit.formation.Formation;
 import dev.muster.testkit.history.History;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,7 +59,11 @@ class CassandraRollingUpgradeIT {
             throws Exception {
         cluster.awaitAllUp();
         List<String> upgrade = List.of(
-                "--apply", "--keyspace", "switches", "--servers", SharedCassandraServer.findOrStart().address());
+                "--apply",
+                "--keyspace",
+                "switches",
+                "--servers",
+                SharedCassandraServer.findOrStart().address());
         List<ClusterNode> upgraded = cluster.nodes("n1", "n2");
         ClusterNode old = cluster.node("n3");
         for (ClusterNode node : upgraded) {
@@ -73,7 +77,10 @@ class CassandraRollingUpgradeIT {
                     .hasMessageContaining("earlier release of Muster: " + old.address() + " of [");
             old.pause();
             cluster.awaitUp(upgraded, Cluster.PATIENCE);
-            cluster.await("the keyspace is upgraded", Cluster.PATIENCE, () -> KeyspaceUpgrade.run(upgrade).contains("fast fence"));
+            cluster.await(
+                    "the keyspace is upgraded",
+                    Cluster.PATIENCE,
+                    () -> KeyspaceUpgrade.run(upgrade).contains("fast fence"));
             load.awaitAcknowledged(cluster, 200);
             old.resume();
             old.awaitTerminated(Cluster.PATIENCE);
@@ -84,7 +91,8 @@ class CassandraRollingUpgradeIT {
         }
         Audit.requireValid(cluster, cluster.node("n1"), history);
         try (CqlSession session = OnCassandra.connect()) {
-            assertThat(session.execute("SELECT write_first FROM switches.event").all()).anyMatch(row -> !row.isNull(0));
+            assertThat(session.execute("SELECT write_first FROM switches.event").all())
+                    .anyMatch(row -> !row.isNull(0));
         }
     }
 

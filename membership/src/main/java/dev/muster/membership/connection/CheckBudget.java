@@ -16,6 +16,7 @@ import dev.muster.membership.wire.Pure;
 @Pure
 public final class CheckBudget {
     static final int SLOWDOWN = 4;
+    static final int STARVED_SLOWDOWN = 8;
 
     private static final int REQUESTED_PEERS_PER_TICK = 8;
     private static final int REPLACEMENTS_PER_TICK = 4;
@@ -23,7 +24,10 @@ public final class CheckBudget {
     /** Fewer late peers cost little, and prove little about this node. */
     private static final int MIN_LATE_PEERS = 5;
 
+    private static final int MIN_PEERS_WHEN_STARVED = 8;
+
     private long tick;
+    private boolean isStarved;
     private long nextIdleCheckTick;
     private boolean isSlow;
     private int requestedPeersLeft;
@@ -31,8 +35,14 @@ public final class CheckBudget {
 
     /** Begins a tick, given how many of the checked peers have an overdue acknowledgment. */
     public void startTick(long latePeers, long peers) {
+        startTick(latePeers, peers, false);
+    }
+
+    /** Begins a tick of a node that also knows whether its own timers run late. */
+    public void startTick(long latePeers, long peers, boolean isOverloaded) {
         tick++;
-        isSlow = latePeers >= MIN_LATE_PEERS && 2 * latePeers > peers;
+        isStarved = isOverloaded && peers >= MIN_PEERS_WHEN_STARVED;
+        isSlow = isStarved || (latePeers >= MIN_LATE_PEERS && 2 * latePeers > peers);
         int divisor = isSlow ? SLOWDOWN : 1;
         requestedPeersLeft = REQUESTED_PEERS_PER_TICK / divisor;
         replacementsLeft = REPLACEMENTS_PER_TICK / divisor;
@@ -45,6 +55,11 @@ public final class CheckBudget {
     /** Returns whether this node considers itself the cause of the late acknowledgments. */
     boolean isSlow() {
         return isSlow;
+    }
+
+    /** Returns whether the connections are left alone in this tick, because this node lacks the CPU time to use them. */
+    public boolean skipsTick() {
+        return isStarved && tick % STARVED_SLOWDOWN != 0;
     }
 
     boolean canRequest() {

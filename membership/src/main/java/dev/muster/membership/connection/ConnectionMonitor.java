@@ -170,7 +170,10 @@ public final class ConnectionMonitor implements Extension {
         List<PeerConnections> peers = new ArrayList<>(peersByUid.values());
         peers.sort(Comparator.comparingLong(peer -> peer.pace.lastRequestTick()));
         List<PeerConnections> checked = peers.stream().filter(this::isChecked).toList();
-        budget.startTick(checked.stream().filter(PeerConnections::isLate).count(), checked.size());
+        budget.startTick(
+                checked.stream().filter(PeerConnections::isLate).count(),
+                checked.size(),
+                overload.isOverloaded(System.nanoTime()));
         if (budget.isSlow()) {
             slowTicks.increment();
         }
@@ -202,10 +205,10 @@ public final class ConnectionMonitor implements Extension {
             peer.lastControlConnection = control;
             peer.control.progress.onConnecting(peer.control.sent.get());
         }
-        if (isChecked(peer)) {
-            checkBoth(peer, link);
-        } else {
+        if (!isChecked(peer)) {
             peer.wasHeard.set(false); // The peer's next message must reach the gate.
+        } else if (!budget.skipsTick()) {
+            checkBoth(peer, link);
         }
     }
 

@@ -134,8 +134,12 @@ class ProvisionalWritesTest {
                 store.runUntilIdle();
                 require(recovered.isDone() && !recovered.isCompletedExceptionally(), "the last recovery failed");
                 entity.observations.forEach(observation -> requireComplete(entity, observation));
-                require(entity.history.values().stream().noneMatch(entity.rejected::contains), "a rejected write was read");
-                require(entity.history.values().stream().noneMatch(entity.skipped::contains), "a consumer skipped a write");
+                require(
+                        entity.history.values().stream().noneMatch(entity.rejected::contains),
+                        "a rejected write was read");
+                require(
+                        entity.history.values().stream().noneMatch(entity.skipped::contains),
+                        "a consumer skipped a write");
             }
             return violations;
         }

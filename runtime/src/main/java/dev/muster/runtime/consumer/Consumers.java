@@ -1,8 +1,6 @@
 package dev.muster.runtime.consumer;
 
-import com.typesafe.config.Config;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.runtime.admin.AdminJson;
 import dev.muster.runtime.admin.AdminReports;
 import dev.muster.runtime.console.ProblemReport;
@@ -10,7 +8,6 @@ import dev.muster.runtime.feature.MetricList;
 import dev.muster.runtime.feature.NodeFeature;
 import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
-import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
@@ -123,7 +120,6 @@ public final class Consumers implements NodeFeature {
         byType.forEach((type, ofType) -> host.deletionHoldOf(type).setReaders(new TypeReaders(host, ofType)));
         onShareHeld = host::onShareHeld;
     }
-
 
     /**
      * Activates every share of every consumer. Shares are remembered entities, so afterward they restart automatically

@@ -119,7 +119,6 @@ public final class NodeViews implements AutoCloseable {
         return database == null ? own.orElse(null) : PostgresqlViewStore.on(database, system);
     }
 
-
     /** Starts the background work. Call this once, when the node has joined its cluster. */
     public synchronized void start(Membership membership, Set<String> hostedTypes) {
         if (host == null) {

@@ -6,10 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
-import dev.muster.persistence.provider.CassandraProvider;
-import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
@@ -253,7 +249,6 @@ class ConsumersTest {
                 .isInstanceOf(StartFailure.class)
                 .hasMessageContaining("Order is not an entity type of this node");
     }
-
 
     private Node.Builder builder() {
         return Node.named("demo")

@@ -96,7 +96,11 @@ public final class CassandraJournalBenchmark {
                         .with("entities", ACTIVATED_ENTITIES);
                 NamedValues result = journalProcess.child().ask("activate", request, COMMAND_TIMEOUT);
                 if (round >= 0) {
-                    sheet.add("activation and passivation", "entities/s", journalProcess.name(), result.getDouble("rate"));
+                    sheet.add(
+                            "activation and passivation",
+                            "entities/s",
+                            journalProcess.name(),
+                            result.getDouble("rate"));
                 }
             }
         }

@@ -1,18 +1,17 @@
 package dev.muster.benchmarks.journal;
 
-import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.datastax.oss.driver.api.core.CqlSession;
-import java.time.Duration;
-import org.apache.pekko.pattern.Patterns;
-import dev.muster.persistence.cassandra.DriverSettings;
-import dev.muster.persistence.cassandra.DriverSessions;
-import dev.muster.cassandra.PreviousSchema;
+import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.benchmarks.measure.Percentile;
 import dev.muster.benchmarks.process.ChildCommandServer;
 import dev.muster.benchmarks.process.HostMachine;
 import dev.muster.benchmarks.process.NamedValues;
+import dev.muster.cassandra.PreviousSchema;
+import dev.muster.persistence.cassandra.DriverSessions;
+import dev.muster.persistence.cassandra.DriverSettings;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -21,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.pattern.Patterns;
 
 /**
  * The child JVM of the {@code cassandra} case: two actor systems that share a journal, as two nodes would. The second
@@ -58,7 +58,8 @@ public final class JournalNode {
     }
 
     private static void createPreviousTables(Config config) {
-        try (CqlSession session = DriverSessions.open(config.getConfig(DriverSettings.ROOT)).join()) {
+        try (CqlSession session =
+                DriverSessions.open(config.getConfig(DriverSettings.ROOT)).join()) {
             for (String cql : PreviousSchema.statements("previous", 1)) {
                 session.execute(SimpleStatement.newInstance(cql).setTimeout(Duration.ofSeconds(TIMEOUT_SECONDS)));
             }
@@ -128,7 +129,8 @@ public final class JournalNode {
         for (int cycle = 0; cycle < ACTIVATION_CYCLES; cycle++) {
             stop(activate(request, new ArrayList<>()));
         }
-        return NamedValues.empty().with("rate", ACTIVATION_CYCLES * writers.size() * 1e9 / (System.nanoTime() - startNanos));
+        return NamedValues.empty()
+                .with("rate", ACTIVATION_CYCLES * writers.size() * 1e9 / (System.nanoTime() - startNanos));
     }
 
     private List<ActorRef> activate(NamedValues request, List<EventWriterActor.WriterResults> logs) throws Exception {
@@ -147,7 +149,8 @@ public final class JournalNode {
 
     private static void stop(List<ActorRef> writers) throws Exception {
         await(CompletableFuture.allOf(writers.stream()
-                .map(writer -> Patterns.gracefulStop(writer, Duration.ofSeconds(TIMEOUT_SECONDS)).toCompletableFuture())
+                .map(writer -> Patterns.gracefulStop(writer, Duration.ofSeconds(TIMEOUT_SECONDS))
+                        .toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new)));
     }
 

@@ -37,6 +37,7 @@ final class HostedCluster implements AutoCloseable {
     static final int SEEDS = 3;
 
     private static final int CONCURRENT_STARTS = 4;
+    private static final int MAX_BUSY_SECONDS = 20;
 
     /** Below the ephemeral ports, of which the nodes' own connections take thousands. */
     private static final int FIRST_PORT = 25_000;
@@ -89,8 +90,30 @@ final class HostedCluster implements AutoCloseable {
         while (size() < target) {
             start(Math.min(CONCURRENT_STARTS, target - size()));
             onProgress.accept(size());
+            awaitSpareCpu();
         }
         awaitSettled();
+    }
+
+    /**
+     * A node is ready before its shards have moved and its code is compiled. Without this wait, that work would pile up
+     * from step to step on the shared processors.
+     */
+    private void awaitSpareCpu() throws InterruptedException {
+        for (int second = 0; second < MAX_BUSY_SECONDS; second++) {
+            Duration before = cpuTime();
+            Thread.sleep(1_000);
+            if (cpuTime().minus(before).toMillis() < 750L * Runtime.getRuntime().availableProcessors()) {
+                return;
+            }
+        }
+    }
+
+    private Duration cpuTime() {
+        return jvms.stream()
+                .flatMap(jvm -> ProcessHandle.of(jvm.pid()).stream())
+                .flatMap(process -> process.info().totalCpuDuration().stream())
+                .reduce(Duration.ZERO, Duration::plus);
     }
 
     /** Starts nodes concurrently, on new ports, and waits until they are ready. */
