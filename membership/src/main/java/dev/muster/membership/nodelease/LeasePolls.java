@@ -21,6 +21,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Renews leases in a large cluster with a constant number of messages for each member. Every member remains a voter, but
@@ -67,6 +68,11 @@ public final class LeasePolls {
     private SortedSet<NodeId> suspected = Collections.emptySortedSet();
     private long requestNumber;
     private long requestNanos;
+
+    /** The latest certificate that a voter with a newer cluster record has signed. It counts once that record arrives. */
+    private @Nullable EarlyCertificate earlyCertificate;
+
+    private record EarlyCertificate(NodeId collector, Certificate certificate, List<NodeId> roster) {}
 
     private record LastPoll(long round, long rosterVersion, List<NodeId> roster, long receivedNanos) {}
 
@@ -139,6 +145,7 @@ public final class LeasePolls {
 
     /** Asks another collector and sends this node's own polls, as far as these are due. */
     public void tick(long nowNanos, Context context) {
+        countEarlyCertificate(nowNanos);
         // A joiner waits until it has heard from the members, or it would choose itself.
         if (isActive() && (2 * participants.size() > census.voters().size() || Standing.isVoter(census, self))) {
             choice.solicitIfDue(nowNanos, participants, ranking(), this::isPreferred)
@@ -184,8 +191,13 @@ public final class LeasePolls {
                 last != null && last.rosterVersion() == poll.rosterVersion() ? last.roster() : poll.roster();
         lastPolls.put(from, new LastPoll(poll.number(), roster.isEmpty() ? 0 : poll.rosterVersion(), roster, nowNanos));
         Certificate certificate = poll.certificate();
-        if (certificate != null && !roster.isEmpty() && countCertificate(nowNanos, certificate, roster)) {
-            choice.onSuccess(nowNanos, from, ranking());
+        if (certificate != null && !roster.isEmpty()) {
+            countEarlyCertificate(nowNanos);
+            if (certificate.recordRevision() > revision()) {
+                earlyCertificate = new EarlyCertificate(from, certificate, roster);
+            } else if (countCertificate(nowNanos, certificate, roster)) {
+                choice.onSuccess(nowNanos, from, ranking());
+            }
         }
         if (last == null || poll.number() > last.round()) {
             boolean isRequest = isActive() && choice.onPoll(nowNanos, from, ranking());
@@ -198,11 +210,19 @@ public final class LeasePolls {
         }
     }
 
+    /** Each join changes the record, so dropping such certificates would let a few joins in a row end the lease. */
+    private void countEarlyCertificate(long nowNanos) {
+        EarlyCertificate early = earlyCertificate;
+        if (early != null && early.certificate().recordRevision() <= revision()) {
+            earlyCertificate = null;
+            if (countCertificate(nowNanos, early.certificate(), early.roster())) {
+                choice.onSuccess(nowNanos, early.collector(), ranking());
+            }
+        }
+    }
+
     /** Counts the grants under the same conditions as direct ones, and returns whether they are a timely quorum. */
     private boolean countCertificate(long nowNanos, Certificate certificate, List<NodeId> roster) {
-        if (certificate.recordRevision() > revision()) {
-            return false;
-        }
         SortedSet<NodeId> grantors = new TreeSet<>(select(roster, certificate.grantors()));
         grantors.removeIf(
                 node -> !census.isIn(node) || (recordedVoters.hasRecord() && grantor.hasAcceptedClaimOn(node)));

@@ -9,6 +9,7 @@ import dev.muster.membership.resolver.DowningActor.Command;
 import dev.muster.membership.resolver.DowningActor.Input;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -38,10 +39,11 @@ final class MemberExitWatcher {
     void onMembersChanged(Set<NodeId> members) {
         knownMembers.stream().filter(node -> !members.contains(node)).forEach(fileLocks::forget);
         knownMembers.retainAll(members);
-        for (NodeId node : members) {
-            if (knownMembers.add(node)) {
-                blockingExecutor.execute(() -> fileLocks.check(node));
-            }
+        List<NodeId> added =
+                members.stream().filter(node -> !knownMembers.contains(node)).toList();
+        knownMembers.addAll(added);
+        if (!added.isEmpty()) {
+            blockingExecutor.execute(() -> added.forEach(fileLocks::check));
         }
     }
 

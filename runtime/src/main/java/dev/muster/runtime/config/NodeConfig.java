@@ -355,6 +355,10 @@ public final class NodeConfig {
         values.put(ARTERY + "use-control-stream-dispatcher", ShardingConfig.TRANSPORT_DISPATCHER);
         values.put("pekko.io.tcp.worker-dispatcher", ShardingConfig.TRANSPORT_DISPATCHER);
         values.put("pekko.remote.artery.advanced.inbound-lanes", 1);
+        // Each table goes to every peer, so the default of one minute makes an idle node's traffic grow with its
+        // cluster.
+        values.put(ARTERY + "compression.actor-refs.advertisement-interval", "5 minutes");
+        values.put(ARTERY + "compression.manifests.advertisement-interval", "5 minutes");
         values.put("pekko.scheduler.implementation", TicklessScheduler.class.getName());
         // Nothing subscribes to the shard allocations, so this timer would only wake an idle node.
         values.put("pekko.cluster.sharding.distributed-data.notify-subscribers-interval", "60 s");

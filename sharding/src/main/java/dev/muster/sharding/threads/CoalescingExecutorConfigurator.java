@@ -1,6 +1,7 @@
 package dev.muster.sharding.threads;
 
 import com.typesafe.config.Config;
+import dev.muster.membership.threads.ElasticPoolConfigurator;
 import dev.muster.sharding.foundation.threads.CoalescingExecutor;
 import java.time.Duration;
 import java.util.concurrent.SynchronousQueue;
@@ -10,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.dispatch.DispatcherPrerequisites;
 import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
 import org.apache.pekko.dispatch.ExecutorServiceFactory;
-import org.apache.pekko.dispatch.MonitorableThreadFactory;
 import org.apache.pekko.dispatch.ThreadPoolConfig;
 
 /**
@@ -25,7 +25,7 @@ public final class CoalescingExecutorConfigurator extends ExecutorServiceConfigu
     private static final int PROCESSORS_PER_EAGER_WORKER = 4;
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(1);
-    private static final Duration KEEP_ALIVE = Duration.ofSeconds(5);
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(30);
 
     private final int maxWorkers;
 
@@ -43,9 +43,7 @@ public final class CoalescingExecutorConfigurator extends ExecutorServiceConfigu
 
     @Override
     public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threadFactory) {
-        ThreadFactory threads = threadFactory instanceof MonitorableThreadFactory pekkoThreads
-                ? pekkoThreads.withName(pekkoThreads.name() + "-" + id)
-                : threadFactory;
+        ThreadFactory threads = ElasticPoolConfigurator.nameAfterDispatcher(id, threadFactory);
         int processors = Runtime.getRuntime().availableProcessors();
         int eagerWorkers = Math.min(maxWorkers, Math.max(1, processors / PROCESSORS_PER_EAGER_WORKER));
         return () -> new CoalescingExecutor(
