@@ -11,6 +11,9 @@ import dev.muster.membership.wire.Pure;
  * Lifeguard (Dadgar, Phillips and Currey, 2018), but needs no counter, because all peers are observed at once. The node
  * never stops replacing, because a firewall can also drop all its connections together.
  *
+ * <p>A node of a large cluster whose own timers run late also uses only one tick in eight. Opening a connection costs far
+ * more than a message, so replacing merely slow ones would keep the node overloaded.
+ *
  * <p>Not thread safe.
  */
 @Pure
@@ -33,12 +36,7 @@ public final class CheckBudget {
     private int requestedPeersLeft;
     private int replacementsLeft;
 
-    /** Begins a tick, given how many of the checked peers have an overdue acknowledgment. */
-    public void startTick(long latePeers, long peers) {
-        startTick(latePeers, peers, false);
-    }
-
-    /** Begins a tick of a node that also knows whether its own timers run late. */
+    /** Begins a tick, given how many of the checked peers have an overdue acknowledgment, and whether timers run late. */
     public void startTick(long latePeers, long peers, boolean isOverloaded) {
         tick++;
         isStarved = isOverloaded && peers >= MIN_PEERS_WHEN_STARVED;

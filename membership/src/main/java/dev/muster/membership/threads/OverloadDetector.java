@@ -6,8 +6,8 @@ import org.apache.pekko.actor.Extension;
 
 /**
  * Detects that this node's threads run late, so that a warning about a timeout can name overload instead of the service
- * that was called. It has no timer of its own, and reports no overload until a periodic task calls {@link #onTick}. No
- * protocol decision depends on it. Thread safe.
+ * that was called. It has no timer of its own, and reports no overload until a periodic task calls {@link #onTick}. It
+ * also slows the checks of connections, but no safety rule depends on it. Thread safe.
  */
 public final class OverloadDetector implements Extension {
     /** The cause and the remedy, for use in a warning. */

@@ -57,6 +57,22 @@ class CheckBudgetTest {
     }
 
     @Test
+    void an_overloaded_node_uses_one_tick_in_eight_unless_it_has_few_peers() {
+        assertThat(countUsedTicks(8, true)).isEqualTo(10);
+        assertThat(countUsedTicks(7, true)).isEqualTo(80);
+        assertThat(countUsedTicks(63, false)).isEqualTo(80);
+    }
+
+    private int countUsedTicks(int peerCount, boolean isOverloaded) {
+        int used = 0;
+        for (int round = 0; round < 80; round++) {
+            budget.startTick(0, peerCount, isOverloaded);
+            used += budget.skipsTick() ? 0 : 1;
+        }
+        return used;
+    }
+
+    @Test
     void an_idle_node_checks_one_connection_in_ten_seconds_and_takes_them_in_turn() {
         addPeers(63, 1_000, true);
 
@@ -152,7 +168,7 @@ class CheckBudgetTest {
         for (tick = 1; tick <= ticks; tick++) {
             peers.sort(Comparator.comparingLong(peer -> peer.pace.lastRequestTick()));
             budget.startTick(
-                    peers.stream().filter(peer -> peer.progress.isLate()).count(), peers.size());
+                    peers.stream().filter(peer -> peer.progress.isLate()).count(), peers.size(), false);
             peers.forEach(Peer::check);
         }
     }

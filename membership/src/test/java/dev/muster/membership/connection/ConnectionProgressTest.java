@@ -107,7 +107,7 @@ class ConnectionProgressTest {
     }
 
     private Action tick(ConnectionProgress progress, int sent, int acknowledged, int maxBytes, boolean isReady) {
-        budget.startTick(0, 1);
+        budget.startTick(0, 1, false);
         return progress.tick(sent, acknowledged, maxBytes, isReady, budget);
     }
 

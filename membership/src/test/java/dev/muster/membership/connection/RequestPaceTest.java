@@ -29,7 +29,7 @@ class RequestPaceTest {
     }
 
     private Requests tick(Action control, Action messages, boolean wasHeard) {
-        budget.startTick(0, 1);
+        budget.startTick(0, 1, false);
         return pace.tick(control, messages, wasHeard, budget);
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.membership.resolver;
 
+import dev.muster.membership.record.ClusterRecord;
 import static dev.muster.membership.resolver.DowningHarness.A;
 import static dev.muster.membership.resolver.DowningHarness.MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -70,6 +71,21 @@ class LeasePollsTest {
         poll(certificate(request, 9, 1));
 
         assertThat(node.isEntitled()).isFalse();
+    }
+
+    @Test
+    void a_certificate_from_voters_with_a_newer_record_counts_once_that_record_arrives() {
+        ClusterRecord first = ClusterRecord.NONE.next(7, new TreeSet<>(roster), List.of());
+        node.attachStore(first);
+        poll(certificate(ballot(poll(null)).number(), 9, 2));
+        node.run(100);
+        assertThat(node.isEntitled()).isFalse();
+
+        node.stored = first.next(7, first.voters(), List.of());
+        node.told(roster.get(1), node.stored);
+        node.run(100);
+
+        assertThat(node.isEntitled()).isTrue();
     }
 
     @Test

@@ -141,7 +141,7 @@ final class ArteryModel implements VirtualNetwork.Transport<SimulatedFrame> {
             peers.sort(Comparator.comparingLong(peer -> peer.pace.lastRequestTick()));
             List<Association> checked =
                     peers.stream().filter(Association::isChecked).toList();
-            checks.startTick(checked.stream().filter(Association::isLate).count(), checked.size());
+            checks.startTick(checked.stream().filter(Association::isLate).count(), checked.size(), false);
             peers.forEach(Association::tick);
             reconnects.tick().forEach(Runnable::run);
             runOn(node, tickNanos, this::tick);

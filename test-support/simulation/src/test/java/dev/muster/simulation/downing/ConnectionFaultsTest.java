@@ -56,7 +56,7 @@ class ConnectionFaultsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {6, 10})
+    @ValueSource(ints = {3, 6, 10})
     void a_node_stays_a_member_if_all_its_connections_die_twice_in_ten_seconds(int minSize) {
         ConnectionFaultsRun run = new ConnectionFaultsRun(1, TimingProfile.LAN, Set.of(), minSize);
 
