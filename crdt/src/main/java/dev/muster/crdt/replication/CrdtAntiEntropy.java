@@ -1,5 +1,7 @@
 package dev.muster.crdt.replication;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Comparator;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.causal.Fingerprint;
 import dev.muster.crdt.causal.Key;
@@ -43,6 +45,7 @@ final class CrdtAntiEntropy {
     private static final int NEIGHBORS_PER_INTERVAL = 8;
 
     private static final int MAX_INTERVAL_FACTOR = 8;
+    private static final int COMPARISONS_PER_INTERVAL = 4;
 
     private final Keyspace keyspace;
     private final JoinTracker join;
@@ -54,6 +57,12 @@ final class CrdtAntiEntropy {
     private final long summaryIntervalNanos;
     private final Backoff summaryBackoff;
     private final long recheckNanos;
+    /** The peer whose summary is due longest, if the budget allows one in this tick. */
+    private @Nullable Neighbor peerInTurn;
+
+    /** The budget has a summary left unless this time is more than a summary interval ahead. */
+    private long budgetUsedUntilNanos;
+
     private int peerFactor = 1;
     private int memberFactor = 1;
 
@@ -119,6 +128,24 @@ final class CrdtAntiEntropy {
     }
 
     /**
+     * Chooses the peer that may get a summary in this tick. Under steady writes, every comparison finds a difference and
+     * starts a repair, and the more so the later the deltas are. A node with many peers therefore compares with only four
+     * per interval, in turn.
+     */
+    void beginTick(long nowNanos, List<Neighbor> peers) {
+        peerInTurn = null;
+        if (peerFactor == 1 || budgetUsedUntilNanos - nowNanos < 0) {
+            budgetUsedUntilNanos = nowNanos;
+        }
+        if (peerFactor > 1 && budgetUsedUntilNanos - nowNanos < summaryIntervalNanos) {
+            peerInTurn = peers.stream()
+                    .filter(peer -> !peer.awaitsSummary && nowNanos - peer.nextSummaryNanos >= 0)
+                    .min(Comparator.comparingLong(peer -> peer.nextSummaryNanos - nowNanos))
+                    .orElse(null);
+        }
+    }
+
+    /**
      * Sends a summary if one is due.
      *
      * @param isRestoring whether this node has yet to merge the durable log, in which case its summary matches nothing
@@ -126,6 +153,12 @@ final class CrdtAntiEntropy {
     void tick(long nowNanos, Neighbor neighbor, boolean isRestoring, List<AddressedMessage> outgoing) {
         if (nowNanos - neighbor.nextSummaryNanos < 0) {
             return;
+        }
+        if (peerFactor > 1 && neighbor.isPeer && !neighbor.awaitsSummary && !isAwaited()) {
+            if (!neighbor.equals(peerInTurn)) {
+                return;
+            }
+            budgetUsedUntilNanos += summaryIntervalNanos / COMPARISONS_PER_INTERVAL;
         }
         boolean isInSync = !isRestoring && agreement.isInSync(neighbor);
         if (!isInSync) {

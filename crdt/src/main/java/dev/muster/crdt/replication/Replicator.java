@@ -200,6 +200,7 @@ public final class Replicator {
         }
         boolean isCollectionDue = garbageCollector.isDue(nowNanos);
         garbageCollector.tick(nowNanos, neighbors.values()).forEach(this::onLocalWrite);
+        antiEntropy.beginTick(nowNanos, peers);
         for (Neighbor neighbor : neighbors.values()) {
             neighbor.queue.checkTimeout(nowNanos);
             send(neighbor, neighbor.queue.takeBatches(nowNanos), outgoing);

@@ -68,6 +68,31 @@ class RelayTest {
     }
 
     @Test
+    void late_deltas_under_steady_writes_do_not_make_a_member_compare_with_every_peer() {
+        start(24);
+        cluster.runFor(10 * SECOND);
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(100 * MILLI, 400 * MILLI)));
+        List<ReplicationMessage> sent = new ArrayList<>();
+        cluster.sending = (from, message) -> {
+            if (from.equals(cluster.node(12)) && message instanceof ReplicationMessage.Summary) {
+                sent.add(message);
+            }
+            return message;
+        };
+
+        for (int number = 0; number < 200; number++) {
+            CrdtStore store = cluster.node(number % 24).store;
+            byte[] element = DurableSchedule.element(number);
+            store.write(SET.shard(), shard -> AWSet.in(shard, SET).added(store.replica(), element));
+            cluster.runFor(50 * MILLI);
+        }
+
+        assertThat(sent).hasSizeBetween(10, 45);
+        cluster.runFor(2 * SECOND);
+        assertThat(cluster.all()).allMatch(node -> DurableSchedule.set(node, SET).size() == 200);
+    }
+
+    @Test
     void joins_in_quick_succession_share_one_round_of_summaries() {
         start(NODES);
         cluster.runFor(10 * SimulatedCluster.SECOND);

@@ -1,6 +1,5 @@
 package dev.muster.membership.resolver;
 
-import dev.muster.membership.record.ClusterRecord;
 import static dev.muster.membership.resolver.DowningHarness.A;
 import static dev.muster.membership.resolver.DowningHarness.MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +14,7 @@ import dev.muster.membership.nodelease.LeaseMessage.Certificate;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.Poll;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.record.ClusterRecord;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -75,14 +75,11 @@ class LeasePollsTest {
 
     @Test
     void a_certificate_from_voters_with_a_newer_record_counts_once_that_record_arrives() {
-        ClusterRecord first = ClusterRecord.NONE.next(7, new TreeSet<>(roster), List.of());
-        node.attachStore(first);
-        poll(certificate(ballot(poll(null)).number(), 9, 2));
+        poll(certificate(ballot(poll(null)).number(), 9, 1));
         node.run(100);
         assertThat(node.isEntitled()).isFalse();
 
-        node.stored = first.next(7, first.voters(), List.of());
-        node.told(roster.get(1), node.stored);
+        node.told(roster.get(1), ClusterRecord.NONE.next(7, new TreeSet<>(roster), List.of()));
         node.run(100);
 
         assertThat(node.isEntitled()).isTrue();

@@ -1,9 +1,9 @@
 package dev.muster.membership.threads;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.concurrent.CompletableFuture;
 import static org.awaitility.Awaitility.await;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.AfterEach;
@@ -23,10 +23,12 @@ class ElasticPoolConfiguratorTest {
     @ValueSource(strings = {"muster.swim.blocking-dispatcher", "muster.swim.port-dispatcher"})
     void a_task_gets_an_idle_thread_instead_of_a_new_one(String dispatcher) {
         Executor executor = system.dispatchers().lookup(dispatcher);
-        Thread first = CompletableFuture.supplyAsync(Thread::currentThread, executor).join();
+        Thread first =
+                CompletableFuture.supplyAsync(Thread::currentThread, executor).join();
         await().until(() -> first.getState() == Thread.State.TIMED_WAITING);
 
-        Thread second = CompletableFuture.supplyAsync(Thread::currentThread, executor).join();
+        Thread second =
+                CompletableFuture.supplyAsync(Thread::currentThread, executor).join();
 
         assertThat(second).isSameAs(first);
         assertThat(first.getName()).contains(dispatcher);
