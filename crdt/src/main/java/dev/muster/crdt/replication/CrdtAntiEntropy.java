@@ -1,7 +1,5 @@
 package dev.muster.crdt.replication;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Comparator;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.causal.Fingerprint;
 import dev.muster.crdt.causal.Key;
@@ -12,9 +10,11 @@ import dev.muster.crdt.replication.ReplicationMessage.Summary;
 import dev.muster.membership.retry.Backoff;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The anti-entropy protocol, which finds the shards in which this node and a neighbor differ. {@link ShardFetches} and

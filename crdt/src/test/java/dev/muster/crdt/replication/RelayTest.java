@@ -89,7 +89,8 @@ class RelayTest {
 
         assertThat(sent).hasSizeBetween(10, 45);
         cluster.runFor(2 * SECOND);
-        assertThat(cluster.all()).allMatch(node -> DurableSchedule.set(node, SET).size() == 200);
+        assertThat(cluster.all())
+                .allMatch(node -> DurableSchedule.set(node, SET).size() == 200);
     }
 
     @Test

@@ -199,9 +199,10 @@ final class CassandraPartitionStore implements PartitionStore {
 
     @Override
     public CompletableFuture<?> readRowsDescending(PartitionKey partition, long above, Predicate<StoredRow> needsMore) {
-        return readRowsDescending(partition, above, needsMore, null, new PageSize(2));
+        return readRowsDescending(partition, above, needsMore, null, new PageSize(1));
     }
 
+    /** A page never goes past the start of the current write, because small rows do not show that large ones precede. */
     private CompletableFuture<Boolean> readRowsDescending(
             PartitionKey partition,
             long above,
@@ -212,20 +213,22 @@ final class CassandraPartitionStore implements PartitionStore {
                         previous, size, SELECT_LAST_ROWS, partition.persistenceId(), partition.partitionNr(), above)
                 .thenCompose(page -> {
                     int rows = page.remaining();
+                    long restOfWrite = 0;
                     for (Row row : page.currentPage()) {
                         StoredRow stored = CassandraEventTable.parseRow(row);
                         if (stored != null && !needsMore.test(stored)) {
                             return completedFuture(true);
                         }
+                        restOfWrite = stored != null && stored.isProvisional()
+                                ? stored.sequenceNr() - stored.writeFirst()
+                                : 0;
                     }
-                    long bytes = page.getExecutionInfo().getResponseSizeInBytes();
+                    int fitting = PageSize.of(page)
+                            .nextAfter(rows, page.getExecutionInfo().getResponseSizeInBytes())
+                            .rows();
+                    PageSize next = new PageSize((int) Math.max(1, Math.min(fitting, restOfWrite)));
                     return page.hasMorePages()
-                            ? readRowsDescending(
-                                    partition,
-                                    above,
-                                    needsMore,
-                                    page,
-                                    PageSize.of(page).nextAfter(rows, bytes))
+                            ? readRowsDescending(partition, above, needsMore, page, next)
                             : completedFuture(true);
                 });
     }

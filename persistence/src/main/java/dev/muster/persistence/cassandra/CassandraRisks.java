@@ -26,7 +26,7 @@ final class CassandraRisks {
     private CassandraRisks() {}
 
     /** Fails if the schema cannot be read for another reason than a permission. */
-    static CompletableFuture<List<Risk>> find(CqlSession session, CassandraSettings settings) {
+    static CompletableFuture<List<Risk>> find(CqlSession session, CassandraSettings settings, int tableVersion) {
         CompletableFuture<List<Risk>> replication = KeyspaceReplication.read(session, settings.keyspace())
                 .thenApply(found -> found.map(keyspace ->
                                 keyspace.findRisks(settings, KeyspaceReplication.countServersByDatacenter(session)))
@@ -35,7 +35,7 @@ final class CassandraRisks {
                 unlessForbidden(replication),
                 unlessForbidden(checkTables(session, settings.keyspace())),
                 checkCommitLogs(session, settings),
-                ServerRestrictions.findRisks(session, settings.keyspace())));
+                ServerRestrictions.findRisks(session, settings.keyspace(), tableVersion)));
     }
 
     private static CompletableFuture<List<Risk>> checkTables(CqlSession session, String keyspace) {

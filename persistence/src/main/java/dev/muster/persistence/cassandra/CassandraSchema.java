@@ -127,8 +127,9 @@ public final class CassandraSchema {
         return columns;
     }
 
-    /** Fails if the keyspace has a table of another application under one of Muster's names. */
-    private static CompletableFuture<?> requireOwnTables(CqlSession session, String keyspace) {
+    /** Fails if the keyspace has a table of another application under one of Muster's names. Otherwise returns whether
+     * the table {@code event} has the columns of version 2. */
+    private static CompletableFuture<Boolean> requireOwnTables(CqlSession session, String keyspace) {
         SimpleStatement query = withSchemaTimeout(
                         "SELECT table_name, column_name, type FROM system_schema.columns WHERE keyspace_name = '"
                                 + keyspace.toLowerCase(Locale.ROOT) + "'")
@@ -151,7 +152,7 @@ public final class CassandraSchema {
                                         + " is not Muster's, because it lacks the column [" + column
                                         + "]; give Muster a keyspace of its own");
                             }));
-            return true;
+            return found.getOrDefault("event", List.of()).contains("partition_nr bigint");
         });
     }
 
@@ -198,7 +199,9 @@ public final class CassandraSchema {
      */
     static CompletableFuture<StoreIdentity> verifyOrCreate(CqlSession session, CassandraSettings settings) {
         return requireOwnTables(session, settings.keyspace())
-                .thenCompose(checked -> readIdentity(session, settings))
+                .thenCompose(hasOldColumns -> readIdentity(session, settings)
+                        // The script records version 3 for old tables too, if they have been emptied.
+                        .thenApply(store -> hasOldColumns ? store.withVersion(PREVIOUS_VERSION) : store))
                 .exceptionallyCompose(failure -> {
                     Throwable cause = PluginFutures.unwrap(failure);
                     if (!(cause instanceof MissingTablesException)) {
@@ -215,7 +218,7 @@ public final class CassandraSchema {
                                                 + "] with Muster's tables; create them with: ./muster ctl schema --apply (--print shows them)"));
                     }
                     return createAndCheckSchemaAgreement(session, settings.keyspace(), SINGLE_REPLICA)
-                            .thenCompose(created -> readIdentity(session, settings));
+                            .thenCompose(created -> verifyOrCreate(session, settings.withRequiredSchema()));
                 });
     }
 

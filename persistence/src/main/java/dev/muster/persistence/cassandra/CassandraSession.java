@@ -5,6 +5,7 @@ import com.datastax.oss.driver.api.core.cql.BoundStatement;
 import com.datastax.oss.driver.api.core.cql.PreparedStatement;
 import com.datastax.oss.driver.api.core.cql.Row;
 import com.datastax.oss.driver.api.core.cql.Statement;
+import com.datastax.oss.driver.api.core.metadata.Node;
 import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -165,9 +167,13 @@ final class CassandraSession implements Extension {
 
     private CompletableFuture<Boolean> executeGrouped(List<BoundStatement> ofOnePartition) {
         BoundStatement first = ofOnePartition.get(0);
-        return sessions.getOrOpen()
-                .thenCompose(open -> grouper.write(
-                        Arrays.asList(open.replicasOf(first), first.getConsistencyLevel()), ofOnePartition));
+        return sessions.getOrOpen().thenCompose(open -> {
+            // Without known replicas, one unavailable range could fail the writes to all others.
+            Set<Node> replicas = open.replicasOf(first);
+            return replicas.isEmpty()
+                    ? execute(WriteGrouper.combine(ofOnePartition)).thenApply(written -> true)
+                    : grouper.write(Arrays.asList(replicas, first.getConsistencyLevel()), ofOnePartition);
+        });
     }
 
     /** Inserts the rows of a write, and fails with {@link UnknownOutcomeException} if they may have been stored. */

@@ -147,7 +147,8 @@ final class CassandraSessionManager {
                 .thenAccept(found -> found.ifPresent(replication -> replication
                         .findWarnings(settings, KeyspaceReplication.countServersByDatacenter(open.session()))
                         .forEach(warning -> LOG.warn("{}", warning))));
-        CompletableFuture<?> unusedCheck = CassandraRisks.find(open.session(), settings)
+        CompletableFuture<?> unusedCheck = CassandraRisks.find(
+                        open.session(), settings, open.storeIdentity().version())
                 .thenAccept(risks -> risks.stream()
                         .filter(risk -> !acceptedRisks.contains(risk))
                         .forEach(risk -> LOG.warn("The store is unsafe: {}", risk.description())));
@@ -210,23 +211,22 @@ final class CassandraSessionManager {
      * have state.
      */
     private CompletableFuture<OpenSession> openSuccessor(OpenSession oldSession) {
-        CassandraSettings existing =
-                new CassandraSettings(settings.keyspace(), CassandraSettings.Schema.REQUIRED, settings.driver());
-        return DriverSessions.open(threads, existing, logins).thenCompose(newSession -> {
-            if (!newSession
-                    .storeIdentity()
-                    .identity()
-                    .equals(oldSession.storeIdentity().identity())) {
-                CompletableFuture<?> unused = newSession.forceCloseIgnoringFailure();
-                return failedFuture(new IllegalStateException("The keyspace [" + settings.keyspace() + "] at "
-                        + DriverSettings.contactPoints(settings.driver())
-                        + " is not the store that this node started with (identity "
-                        + newSession.storeIdentity().identity() + " instead of "
-                        + oldSession.storeIdentity().identity()
-                        + "). Correct the addresses, or restart all nodes to use it."));
-            }
-            return completedFuture(newSession);
-        });
+        return DriverSessions.open(threads, settings.withRequiredSchema(), logins)
+                .thenCompose(newSession -> {
+                    if (!newSession
+                            .storeIdentity()
+                            .identity()
+                            .equals(oldSession.storeIdentity().identity())) {
+                        CompletableFuture<?> unused = newSession.forceCloseIgnoringFailure();
+                        return failedFuture(new IllegalStateException("The keyspace [" + settings.keyspace() + "] at "
+                                + DriverSettings.contactPoints(settings.driver())
+                                + " is not the store that this node started with (identity "
+                                + newSession.storeIdentity().identity() + " instead of "
+                                + oldSession.storeIdentity().identity()
+                                + "). Correct the addresses, or restart all nodes to use it."));
+                    }
+                    return completedFuture(newSession);
+                });
     }
 
     private CompletableFuture<Boolean> reconnectOrFail(OpenSession oldSession) {

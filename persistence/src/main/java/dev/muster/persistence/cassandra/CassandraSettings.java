@@ -63,6 +63,10 @@ public record CassandraSettings(String keyspace, Schema schema, Config driver) {
         }
     }
 
+    CassandraSettings withRequiredSchema() {
+        return new CassandraSettings(keyspace, Schema.REQUIRED, driver);
+    }
+
     private static Schema parseSchemaMode(String name) {
         return switch (name) {
             case "required" -> Schema.REQUIRED;

@@ -40,7 +40,10 @@ public final class CassandraStore {
                         String identity = open.storeIdentity().identity().toString();
                         CompletableFuture<Inspection> inspection = new RestoreDetector(settings.keyspace(), threads)
                                 .requireNoRecordedLoss(open)
-                                .thenCompose(intact -> CassandraRisks.find(open.session(), settings))
+                                .thenCompose(intact -> CassandraRisks.find(
+                                        open.session(),
+                                        settings,
+                                        open.storeIdentity().version()))
                                 .thenApply(risks -> new Inspection(identity, risks));
                         return inspection
                                 .handle((result, failure) -> true)

@@ -4,6 +4,8 @@ import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.DriverException;
 import com.datastax.oss.driver.api.core.cql.ResultSet;
 import com.datastax.oss.driver.api.core.cql.Row;
+import com.datastax.oss.driver.api.core.metadata.Node;
+import com.datastax.oss.driver.api.core.metadata.NodeState;
 import dev.muster.membership.NodeId;
 import dev.muster.persistence.command.CommandArguments;
 import dev.muster.persistence.plugin.NodeListFormat;
@@ -33,6 +35,7 @@ public final class KeyspaceUpgrade {
               cannot use the keyspace afterward. If the command is interrupted, run it again.
               --apply                  changes the tables; without it, the command only checks that it could
               --ignore HOST:PORT,...   members that have stopped for good, or that run without a store
+              --no-old-nodes           confirms that no earlier release runs, if the store keeps no record of members
             """ + ServerOptions.USAGE;
 
     private static final Duration AGREEMENT_TIMEOUT = Duration.ofSeconds(30);
@@ -41,6 +44,9 @@ public final class KeyspaceUpgrade {
     private static final class Options {
         @Option(names = "--apply", arity = "0")
         boolean isApplied;
+
+        @Option(names = "--no-old-nodes", arity = "0")
+        boolean isConfirmed;
 
         @Option(names = "--ignore")
         String ignored = "";
@@ -66,9 +72,8 @@ public final class KeyspaceUpgrade {
     public static String run(List<String> arguments) throws InterruptedException {
         Options options = new Options();
         CommandArguments.parse(options, arguments, word -> false, USAGE);
-        CassandraSettings given = CassandraSettings.from(options.servers.config());
         CassandraSettings settings =
-                new CassandraSettings(given.keyspace(), CassandraSettings.Schema.REQUIRED, given.driver());
+                CassandraSettings.from(options.servers.config()).withRequiredSchema();
         String keyspace = settings.keyspace();
         try (CqlSession session = DriverSessions.await(DriverSessions.open(settings.driver()))) {
             StoreIdentity store = DriverSessions.await(CassandraSchema.verifyOrCreate(session, settings));
@@ -76,13 +81,14 @@ public final class KeyspaceUpgrade {
                 return "The keyspace " + keyspace + " already has the fast fence.";
             }
             KeyspaceUpgrade upgrade = new KeyspaceUpgrade(session, keyspace);
-            DriverSessions.await(CassandraRisks.find(session, settings)).stream()
+            DriverSessions.await(CassandraRisks.find(session, settings, CassandraSchema.VERSION)).stream()
                     .filter(risk -> risk.name().isEmpty())
                     .findFirst()
                     .ifPresent(risk -> {
                         throw new IllegalStateException("The keyspace was not upgraded, because " + risk.description());
                     });
-            upgrade.requireNoOldMember(List.of(options.ignored.strip().split("\\s*,\\s*", -1)));
+            upgrade.requireNoOldMember(List.of(options.ignored.strip().split("\\s*,\\s*", -1)), options.isConfirmed);
+            upgrade.requireServersUp();
             upgrade.awaitAgreement();
             if (!options.isApplied) {
                 return "The keyspace " + keyspace + " can be upgraded. Add --apply to do so, which cannot be undone.";
@@ -98,7 +104,8 @@ public final class KeyspaceUpgrade {
         return "version-3-node-" + node.address();
     }
 
-    private void requireNoOldMember(List<String> ignored) {
+    private void requireNoOldMember(List<String> ignored, boolean isConfirmed) {
+        boolean hasMembers = false;
         List<String> old = new ArrayList<>();
         for (Row cluster : execute("SELECT name, voters FROM " + keyspace + ".cluster_record")) {
             // A name with a colon lists nodes that are starting, and no cluster.
@@ -106,6 +113,7 @@ public final class KeyspaceUpgrade {
                 continue;
             }
             for (NodeId member : NodeListFormat.parse(String.valueOf(cluster.getString("voters")))) {
+                hasMembers = true;
                 Row listed = execute("SELECT made_second FROM " + keyspace + ".store WHERE name = ?", rowOf(member))
                         .one();
                 if ((listed == null || listed.getLong(0) != member.uid()) && !ignored.contains(member.address())) {
@@ -113,12 +121,27 @@ public final class KeyspaceUpgrade {
                 }
             }
         }
+        if (!hasMembers && !isConfirmed) {
+            throw new IllegalStateException(
+                    "The keyspace was not upgraded, because it has no record of running members."
+                            + " The cluster is stopped, or its downing strategy keeps no record. If no node of an earlier release"
+                            + " runs or will start, add --no-old-nodes.");
+        }
         if (!old.isEmpty()) {
             throw new IllegalStateException(
                     "The keyspace was not upgraded, because these members run an earlier release"
                             + " of Muster: " + String.join(", ", old)
                             + ". Upgrade them first. If they have stopped for good or"
                             + " run without a store, name them in --ignore.");
+        }
+    }
+
+    private void requireServersUp() {
+        for (Node server : session.getMetadata().getNodes().values()) {
+            if (server.getState() == NodeState.DOWN || server.getState() == NodeState.FORCED_DOWN) {
+                throw new IllegalStateException(
+                        "The keyspace was not upgraded, because the server " + server.getEndPoint() + " is down.");
+            }
         }
     }
 

@@ -137,7 +137,7 @@ public final class SchemaCommand {
             StoreIdentity store = DriverSessions.await(CassandraSchema.verifyOrCreate(session, settings));
 
             List<String> warnings = new ArrayList<>(actual.findWarnings(settings, servers));
-            for (Risk risk : DriverSessions.await(CassandraRisks.find(session, settings))) {
+            for (Risk risk : DriverSessions.await(CassandraRisks.find(session, settings, store.version()))) {
                 warnings.add("Nodes start only if they accept \"" + risk.name() + "\": " + risk.description() + ".");
             }
             if (isExplicit && !actual.factors().equals(requested.factors())) {

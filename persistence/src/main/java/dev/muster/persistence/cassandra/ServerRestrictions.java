@@ -21,10 +21,13 @@ import java.util.stream.IntStream;
  * sends one harmless statement of each kind that a guardrail can refuse.
  */
 final class ServerRestrictions {
+    /** No entity can start twice without it, so its refusal cannot be accepted. */
+    private static final String FAST_FENCE = "the fast journal fence, erasing entities and deleting events";
+
     private ServerRestrictions() {}
 
     /** Never fails. A probe that cannot run, such as a write by a role that only reads, finds nothing. */
-    static CompletableFuture<List<Risk>> findRisks(CqlSession session, String keyspace) {
+    static CompletableFuture<List<Risk>> findRisks(CqlSession session, String keyspace, int tableVersion) {
         long tomorrowMicros = (System.currentTimeMillis() + Duration.ofDays(1).toMillis()) * 1000;
         String deletion = "DELETE FROM " + keyspace + ".store USING TIMESTAMP %d WHERE name = 'guardrail-probe'";
         String entries = "SELECT second FROM " + keyspace
@@ -42,7 +45,7 @@ final class ServerRestrictions {
                 .thenCompose(done -> probe(
                         session,
                         statementOf(String.format(Locale.ROOT, deletion, Erasure.TIMESTAMP_MICROS)),
-                        "erasing entities and deleting events",
+                        tableVersion == CassandraSchema.VERSION ? FAST_FENCE : "erasing entities and deleting events",
                         risks))
                 .thenCompose(done -> probe(session, statementOf(entries), "consumers and views", risks))
                 .thenCompose(done -> probe(session, serialRead, "the cluster record and the journal fence", risks))
@@ -56,10 +59,12 @@ final class ServerRestrictions {
                 .thenApply(rows -> true)
                 .exceptionallyCompose(failure -> {
                     if (PluginFutures.unwrap(failure) instanceof InvalidQueryException refusal) {
-                        risks.add(new Risk(
-                                "cassandra-guardrails",
-                                "Cassandra refuses a statement that is needed for " + feature + " ("
-                                        + refusal.getMessage() + "); relax that guardrail"));
+                        String description = "Cassandra refuses a statement that is needed for " + feature + " ("
+                                + refusal.getMessage() + "); relax that guardrail";
+                        risks.add(
+                                feature.equals(FAST_FENCE)
+                                        ? Risk.unacceptable(description)
+                                        : new Risk("cassandra-guardrails", description));
                     }
                     return completedFuture(false);
                 });

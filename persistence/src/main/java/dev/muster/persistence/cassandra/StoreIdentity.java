@@ -10,4 +10,8 @@ import java.util.UUID;
  * @param createdSecond the epoch second at which the tables were created; no event is older
  * @param version the version of the tables when this row was read
  */
-public record StoreIdentity(UUID identity, long eventsPerPartition, long createdSecond, int version) {}
+public record StoreIdentity(UUID identity, long eventsPerPartition, long createdSecond, int version) {
+    StoreIdentity withVersion(int actual) {
+        return new StoreIdentity(identity, eventsPerPartition, createdSecond, actual);
+    }
+}

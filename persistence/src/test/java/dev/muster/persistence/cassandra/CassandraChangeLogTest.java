@@ -118,7 +118,9 @@ class CassandraChangeLogTest extends ChangeLogContract {
 
     @Test
     void replays_the_events_on_both_sides_of_a_missing_one_once() {
-        new StoreWriter(store, id("a")).write(4);
+        StoreWriter writer = new StoreWriter(store, id("a"));
+        writer.write(4);
+        writer.write(1); // A last write that lacks a row has not been committed.
         await(session()
                 .execute(
                         "DELETE FROM ${keyspace}.event USING TIMESTAMP " + Erasure.TIMESTAMP_MICROS
@@ -130,7 +132,7 @@ class CassandraChangeLogTest extends ChangeLogContract {
             reader.replay(id("a"), 1, Long.MAX_VALUE, event -> replayed.add(event.sequenceNr()));
         }
 
-        assertThat(replayed).containsExactly(1L, 3L, 4L);
+        assertThat(replayed).containsExactly(1L, 3L, 4L, 5L);
     }
 
     private static CompletableFuture<ChangeLog.Batch> nextChanges(ChangeLog.Feed feed) {

@@ -82,13 +82,26 @@ class CassandraReadCostTest {
     }
 
     @Test
-    void a_recovery_after_a_long_write_takes_few_requests() {
+    void a_takeover_after_a_long_write_takes_few_requests() {
         start(TestCassandra.keyspace("costs"), "");
         append(3000, 1);
 
         assertThat(countRequests(
                         () -> store().openJournal(id).acquireFence(highest + 1).join()))
-                .isLessThan(12);
+                .isLessThan(18); // It pages through the write twice: to adopt it, and to index it again.
+    }
+
+    @Test
+    void the_search_for_the_last_write_reads_no_earlier_payload() {
+        start(TestCassandra.keyspace("costs"), "datastax-java-driver.advanced.protocol.max-frame-length = 8MB");
+        for (int write = 0; write < 12; write++) {
+            append(1, 1_000_000);
+        }
+        append(25, 1);
+
+        assertThat(store().openJournal(id).acquireFence(highest + 1).join()).isEqualTo(37);
+
+        assertThat(FAILURES).as("pages that were too large").hasValue(0);
     }
 
     @Test
@@ -146,7 +159,7 @@ class CassandraReadCostTest {
             assertThat(reader.readHighestSequenceNr(id)).isEqualTo(41);
             assertThat(countRequests(
                             () -> assertThat(reader.readHighestSequenceNr(id)).isEqualTo(41)))
-                    .isEqualTo(2);
+                    .isEqualTo(3); // The head, the last write, and the head again.
         }
     }
 

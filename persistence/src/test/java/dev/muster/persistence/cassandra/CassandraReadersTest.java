@@ -42,6 +42,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests what readers of an entity type see when writers crash or clocks are skewed, and how many requests they send.
@@ -185,21 +187,26 @@ class CassandraReadersTest {
         awaitEvents("before", "one", "two", "three");
     }
 
-    @Test
-    void sixteen_stripes_catch_up_with_about_two_requests_for_each_event() {
+    /** Each event has a second and an entity of its own. An open epoch needs its last write and a second head. */
+    @ParameterizedTest
+    @CsvSource({"true, 3", "false, 5"})
+    void sixteen_stripes_catch_up_with_a_few_requests_for_each_event(boolean isReleased, int requests) {
         int seconds = 200;
         long first = now() - seconds - 10;
         for (int i = 0; i < seconds; i++) {
             FencedLog owner = recovered("e" + i);
             announce(first + i, "e" + i, owner);
             owner.writeOrFail(List.of(event("e" + i, "event " + i))).join();
+            if (isReleased) {
+                owner.release().join();
+            }
         }
         int requestsBefore = REQUESTS.get();
 
         followStripes();
 
         await().atMost(PATIENCE).until(() -> received.size() == seconds);
-        assertThat(REQUESTS.get() - requestsBefore).isBetween(2 * seconds, 3 * seconds);
+        assertThat(REQUESTS.get() - requestsBefore).isBetween(requests * seconds, (requests + 1) * seconds);
     }
 
     @Test

@@ -31,7 +31,8 @@ class CassandraRisksTest {
                 .withFallback(config));
 
         try (CqlSession session = open(config)) {
-            assertThat(CassandraRisks.find(session, remote).join())
+            assertThat(CassandraRisks.find(session, remote, CassandraSchema.VERSION)
+                            .join())
                     .map(Risk::name)
                     .containsExactly("single-replica", "periodic-commit-log");
         }

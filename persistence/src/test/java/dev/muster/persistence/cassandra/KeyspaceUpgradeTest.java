@@ -82,7 +82,8 @@ class KeyspaceUpgradeTest {
     @Tag("slow")
     void an_interrupted_upgrade_allows_no_provisional_write_and_can_be_repeated() throws Exception {
         append(recovered(), 1);
-        upgrade("--apply");
+        assertThatThrownBy(() -> upgrade("--apply")).hasMessageContaining("no record of running members");
+        upgrade("--apply", "--no-old-nodes");
         cql.execute("UPDATE " + keyspace + ".store SET version = 2 WHERE name = 'muster' IF EXISTS");
 
         append(recovered(), 2);
@@ -90,7 +91,19 @@ class KeyspaceUpgradeTest {
         assertThat(cql.execute("SELECT write_first FROM " + keyspace + ".event").all())
                 .hasSize(2)
                 .allMatch(row -> row.isNull(0));
-        assertThat(upgrade("--apply")).contains("now has the fast fence");
+        assertThat(upgrade("--apply", "--no-old-nodes")).contains("now has the fast fence");
+    }
+
+    @Test
+    @Tag("slow")
+    void emptied_tables_of_version_2_keep_their_version() throws Exception {
+        cql.execute("DELETE FROM " + keyspace + ".store WHERE name = 'muster' IF EXISTS");
+        SchemaCommand.run(List.of("--apply", "--servers", TestCassandra.server().address(), "--keyspace", keyspace));
+
+        append(recovered(), 1);
+
+        assertThat(upgrade("--apply", "--no-old-nodes")).contains("now has the fast fence");
+        append(recovered(), 2);
     }
 
     @Test
