@@ -88,7 +88,7 @@ final class CassandraEntityJournal implements EntityJournal {
                 .requireNotRestored()
                 .thenCompose(intact -> getOrOpenLog())
                 .thenCompose(log -> log.acquireFence(fromSequenceNr)
-                        .thenCompose(highest -> requireEventsOfSnapshot(log, highest, fromSequenceNr))
+                        .thenCompose(highest -> requireEventsOfSnapshot(highest, fromSequenceNr))
                         .thenCompose(highest -> isIndexed()
                                 ? reindexLastWriteOrFail(log).thenApply(indexed -> highest)
                                 : completedFuture(highest)));
@@ -136,7 +136,7 @@ final class CassandraEntityJournal implements EntityJournal {
      * Fails if an entity recovers from a snapshot of events that the journal has lost. Pekko passes the number of that
      * snapshot as the start. A plain actor may have imported one.
      */
-    private CompletableFuture<Long> requireEventsOfSnapshot(FencedLog log, long highest, long snapshotNr) {
+    private CompletableFuture<Long> requireEventsOfSnapshot(long highest, long snapshotNr) {
         if (snapshotNr <= highest || !EventIndex.isIndexed(persistenceId)) {
             return completedFuture(highest);
         }
