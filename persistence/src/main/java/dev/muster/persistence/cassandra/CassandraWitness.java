@@ -18,9 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.ClusterActorRefProvider;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -48,9 +46,8 @@ public final class CassandraWitness implements Witness {
     public CassandraWitness(ClassicActorSystemProvider system, String clusterName) {
         this.session = CassandraSession.of(system).withPriority();
         this.clusterName = clusterName;
-        ExtendedActorSystem extended = (ExtendedActorSystem) system.classicSystem();
-        this.unlistedNode = extended.provider() instanceof ClusterActorRefProvider
-                ? MembershipView.toNodeId(Cluster.get(extended).selfUniqueAddress())
+        this.unlistedNode = system.classicSystem().hasExtension(Cluster.lookup())
+                ? MembershipView.toNodeId(Cluster.get(system).selfUniqueAddress())
                 : null;
     }
 

@@ -74,11 +74,11 @@ public final class DriverSessions {
     /** Opens a session and verifies that the tables exist, creating them if the settings allow it. */
     static CompletableFuture<OpenSession> open(
             NodeThreads threads, CassandraSettings settings, CassandraLogins logins) {
-        return CompletableFuture.supplyAsync(
-                        () -> open(settings.driver(), logins),
+        return CompletableFuture.completedFuture(settings.driver())
+                .thenComposeAsync(
+                        driver -> open(driver, logins),
                         opening -> threads.newThread("muster-cassandra-connect", opening)
                                 .start())
-                .thenCompose(opening -> opening)
                 .thenCompose(session -> closeOnFailure(
                         session,
                         CassandraSchema.verifyOrCreate(session, settings)
