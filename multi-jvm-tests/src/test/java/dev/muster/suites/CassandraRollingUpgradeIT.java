@@ -77,10 +77,14 @@ class CassandraRollingUpgradeIT {
                     .hasMessageContaining("earlier release of Muster: " + old.address() + " of [");
             old.pause();
             cluster.awaitUp(upgraded, Cluster.PATIENCE);
-            cluster.await(
-                    "the keyspace is upgraded",
-                    Cluster.PATIENCE,
-                    () -> KeyspaceUpgrade.run(upgrade).contains("fast fence"));
+            cluster.await("the keyspace is upgraded", Cluster.PATIENCE, () -> {
+                try {
+                    return KeyspaceUpgrade.run(upgrade).contains("fast fence");
+                } catch (InterruptedException interrupted) {
+                    Thread.currentThread().interrupt();
+                    return false;
+                }
+            });
             load.awaitAcknowledged(cluster, 200);
             old.resume();
             old.awaitTerminated(Cluster.PATIENCE);
