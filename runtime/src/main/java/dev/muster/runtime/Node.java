@@ -547,6 +547,7 @@ public final class Node implements ReplicatedData, AutoCloseable {
         private final List<Consumer<Api>> apis = new ArrayList<>();
         private final List<Singleton<?>> singletons = new ArrayList<>();
         private final List<Schedule<?>> schedules = new ArrayList<>();
+        private final List<Consumer<ReadyNode>> readyCallbacks = new ArrayList<>();
         private ViewDeclarations views = ViewDeclarations.NONE;
         private BiConsumer<Node, Routes> applicationRoutes = NodeDeclarations.NO_ROUTES;
         private @Nullable TlsSettings tls;
@@ -573,7 +574,8 @@ public final class Node implements ReplicatedData, AutoCloseable {
                             singletons,
                             schedules,
                             Stream.concat(hostedTypes.stream(), callOnlyTypes.stream())
-                                    .toList()));
+                                    .toList()),
+                    readyCallbacks);
         }
 
         /**
@@ -1129,6 +1131,23 @@ public final class Node implements ReplicatedData, AutoCloseable {
             return hostedTypes.stream().anyMatch(type -> type.type() == TopicEntity.class)
                     ? this
                     : entity(TopicEntity.class, TopicEntity::new);
+        }
+
+        /**
+         * Adds code that runs once on each node, when the node is first {@linkplain Node#readiness ready}. It runs again
+         * when a node is restarted, so give its requests an idempotency key or make them idempotent.
+         *
+         * <pre>{@code
+         * builder.onReady(node -> node.entity(Catalog.class, "main").await(new Catalog.LoadIfEmpty()));
+         * }</pre>
+         *
+         * <p>Each callback runs on a thread that it may block, and {@link #start} does not wait for it. If it throws,
+         * that is logged and the node keeps serving. The test kits run it on each of their nodes too; in an
+         * {@link ApplicationKit}, callbacks run one at a time on the test's thread, and have to return.
+         */
+        public Builder onReady(Consumer<ReadyNode> callback) {
+            readyCallbacks.add(Objects.requireNonNull(callback, "callback"));
+            return this;
         }
 
         /**

@@ -2,6 +2,7 @@ package dev.muster.runtime.kit;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import dev.muster.runtime.ReadyNode;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.api.ApiDefinition;
@@ -26,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The application that a {@code Node.Builder} declares, as one simulation runs it. Not thread safe. */
@@ -43,6 +45,9 @@ public final class DeclaredApplication implements SimulatedApplication {
     private @Nullable SimulatedViews views;
 
     private @Nullable SimulatedCluster cluster;
+
+    /** Null unless an {@code onReady} callback is running. */
+    private @Nullable List<Runnable> afterReadyCallback;
 
     /**
      * Reads the application's settings.
@@ -131,6 +136,26 @@ public final class DeclaredApplication implements SimulatedApplication {
         views.onNodeStarted(node, viewTables);
         SimulatedReplication.ifUsed(node.cluster()).ifPresent(data -> data.onNodeStarted(node));
         schedules.start(node);
+        declarations.readyCallbacks().forEach(callback -> startReadyCallback(node, callback));
+    }
+
+    /**
+     * Runs one callback at a time. The simulation nests waits on its only thread, so a callback that waited for a lock
+     * would keep an earlier one from releasing it.
+     */
+    private void startReadyCallback(SimulatedNode node, Consumer<ReadyNode> callback) {
+        node.executor().execute(() -> {
+            if (afterReadyCallback != null) {
+                afterReadyCallback.add(() -> startReadyCallback(node, callback));
+                return;
+            }
+            List<Runnable> postponed = new ArrayList<>();
+            afterReadyCallback = postponed;
+            node.runApplicationCode(
+                    NodeDeclarations.READY_CALLBACK, () -> callback.accept(new SimulatedReadyNode(node)));
+            afterReadyCallback = null;
+            postponed.forEach(Runnable::run);
+        });
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.muster.runtime.node;
 
 import dev.muster.runtime.Node;
+import dev.muster.runtime.ReadyNode;
 import dev.muster.runtime.TlsSettings;
 import dev.muster.runtime.api.Api;
 import dev.muster.runtime.consumer.ConsumerDefinition;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param apis declare the HTTP API, in order; empty if the node has none
  * @param views the views, and where their rows are kept
  * @param schedules the singletons and the cron schedules
+ * @param readyCallbacks run once on each node, when it is first ready
  */
 public record NodeDeclarations(
         Map<String, Object> settings,
@@ -44,7 +46,11 @@ public record NodeDeclarations(
         BiConsumer<Node, Routes> routes,
         List<Consumer<Api>> apis,
         ViewDeclarations views,
-        Schedules schedules) {
+        Schedules schedules,
+        List<Consumer<ReadyNode>> readyCallbacks) {
+    /** The subject of the log message if one of {@link #readyCallbacks} throws. */
+    public static final String READY_CALLBACK = "An onReady callback";
+
     public static final BiConsumer<Node, Routes> NO_ROUTES = (node, routes) -> {};
 
     public NodeDeclarations {
@@ -54,5 +60,6 @@ public record NodeDeclarations(
         callOnlyTypes = List.copyOf(callOnlyTypes);
         consumers = List.copyOf(consumers);
         apis = List.copyOf(apis);
+        readyCallbacks = List.copyOf(readyCallbacks);
     }
 }

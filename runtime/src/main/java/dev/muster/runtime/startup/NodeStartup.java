@@ -23,6 +23,7 @@ import dev.muster.persistence.health.StoreHealth;
 import dev.muster.persistence.provider.ServedStore;
 import dev.muster.persistence.store.OpenStores;
 import dev.muster.runtime.Node;
+import dev.muster.runtime.ReadyNode;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.admin.AdminRoutes;
 import dev.muster.runtime.admin.UnreadEndpoints;
@@ -90,6 +91,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -125,7 +127,7 @@ public final class NodeStartup {
             "this node stopped during startup, possibly because the cluster removed it; start it again";
 
     private final StartupPlan plan;
-
+    private final Application application;
     private final LostWritesGuard lostWrites;
     private final ClusterJoiner joiner;
     private final ReleaseManager releaseManager;
@@ -258,6 +260,7 @@ public final class NodeStartup {
     private NodeStartup(
             StartupPlan plan, Application application, ResourceStack resources, LostWritesGuard lostWrites) {
         this.plan = plan;
+        this.application = application;
         this.lostWrites = lostWrites;
 
         NodeSettings settings = plan.settings();
@@ -405,11 +408,14 @@ public final class NodeStartup {
             components.erasures().start();
         }
         ApplicationStart.of(components.services().system()).onNodeStarted();
-        logWhenReady();
+        announceWhenReady();
     }
 
-    /** Ends the startup log. A node is ready only after its start if it has a view to build, for example. */
-    private void logWhenReady() {
+    /**
+     * Ends the startup log and starts the application's callbacks. A node is ready only after its start if it has a view
+     * to build, for example.
+     */
+    private void announceWhenReady() {
         NodeServices services = components.services();
         if (services.readiness().faults().isEmpty()) {
             OneLineLogger.of(Node.class)
@@ -424,11 +430,21 @@ public final class NodeStartup {
                                     .findAddress()
                                     .map(api -> ", API " + api)
                                     .orElse(""));
+            application.declarations().readyCallbacks().forEach(this::startReadyCallback);
         } else if (!components.shutdown().hasBegun()) {
             NodeThreads.of(services.system())
                     .delayedUnlessClosed(READINESS_POLL_INTERVAL)
-                    .execute(this::logWhenReady);
+                    .execute(this::announceWhenReady);
         }
+    }
+
+    private void startReadyCallback(Consumer<ReadyNode> callback) {
+        ActorSystem<?> system = components.services().system();
+        Executor executor = ApplicationCode.of(system).newExecutor("muster-on-ready", NodeDeclarations.READY_CALLBACK);
+        Runnable task = () -> callback.accept(new RealReadyNode(application.currentNode()));
+        // A framework may still be starting the rest of the application.
+        CompletionStage<Void> unused =
+                ApplicationStart.of(system).whenComplete().thenRun(() -> executor.execute(task));
     }
 
     private void startWebServer() {

@@ -2,7 +2,9 @@ package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.log.ThrowableText;
 import dev.muster.membership.store.InMemoryStore;
+import dev.muster.membership.threads.ApplicationCode;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntityType;
@@ -408,6 +410,18 @@ public final class SimulatedNode implements WorkflowEnvironment, EntityExecutor,
                 .filter(ask -> !ask.getKey().isPoll())
                 .map(ask -> ask.getValue().get())
                 .toList();
+    }
+
+    /** Runs a callback of the application, and logs what it throws as a real node does. */
+    public void runApplicationCode(String subject, Runnable code) {
+        try {
+            code.run();
+        } catch (Throwable thrown) {
+            if (isRunning) { // Otherwise the code has ended with its process.
+                cluster.trace().addNote(name(), () -> subject + " fails with " + ThrowableText.describe(thrown));
+                ApplicationCode.of(system()).logFailure(subject, thrown);
+            }
+        }
     }
 
     private void submit(Runnable task) {
