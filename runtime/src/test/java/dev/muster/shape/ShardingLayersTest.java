@@ -107,6 +107,7 @@ class ShardingLayersTest {
             spring:                 foundation.json.FailureProblem foundation.request.UnkeyedAsk
             spring:                 bridge.OutsideCalls
             spring:                 testkit.simulation.CurrentSimulation
+            testkit.monitor:        foundation.observation.TurnObserver
             benchmarks:             cluster.placement foundation.subscription.TopicEntity
             """);
 

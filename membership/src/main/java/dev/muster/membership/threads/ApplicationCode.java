@@ -73,6 +73,7 @@ public final class ApplicationCode implements Extension {
 
     /** Logs what application code has thrown, or only counts it if it is a repetition. */
     public void logFailure(String subject, Throwable thrown) {
+        ApplicationFailures.report(subject, thrown);
         if (failures.isNew(subject, "threw an exception", thrown)) {
             LOG.warn("{} threw an exception", subject, thrown);
         }

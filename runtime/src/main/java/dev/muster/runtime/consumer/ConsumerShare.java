@@ -2,6 +2,7 @@ package dev.muster.runtime.consumer;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
+import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
@@ -605,6 +606,9 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             LOG.warn("The consumer share [{}] is stalled and will retry: [{}]", id(), reason, thrown);
         }
         boolean isStoreFailure = consumer.host().platform().storeOutage().explains(thrown) || phase == Phase.READING;
+        if (thrown != null && !isStoreFailure && stall.eventKey() != null) {
+            ApplicationFailures.report("The consumer share [" + id() + "]", thrown);
+        }
         closeReaderAndScheduleRetry(new Failure(phase, stall), isStoreFailure ? BACKOFF.forStore() : BACKOFF);
     }
 

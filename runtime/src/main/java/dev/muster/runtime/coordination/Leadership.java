@@ -2,6 +2,7 @@ package dev.muster.runtime.coordination;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
+import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.sharding.foundation.threads.StoreOutage;
 import java.time.Duration;
 import java.util.Objects;
@@ -113,6 +114,7 @@ public final class Leadership implements AutoCloseable {
                     runTerm(new Term(lock, resigned::isDone));
                 }
             } catch (Throwable failure) { // The subject is user code and may throw anything.
+                ApplicationFailures.report("The leader of [" + lockId + "]", failure);
                 backoff = storeOutage.explains(failure)
                         ? BACKOFF.forStore().after(backoff)
                         : nextBackoff(backoff, Duration.ofNanos(System.nanoTime() - startNanos));

@@ -2,6 +2,7 @@ package dev.muster.runtime.view;
 
 import dev.muster.membership.log.MdcSnapshots;
 import dev.muster.membership.marker.GuardedBy;
+import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.persistence.view.ViewStore.Row;
 import dev.muster.runtime.view.LoadLimiter.Slot;
 import dev.muster.sharding.bridge.CommittedStates;
@@ -243,6 +244,7 @@ final class RowLoader<R> {
             }
             return new Loaded(row, null, committed.isPatched(), false);
         } catch (Throwable thrown) {
+            ApplicationFailures.report("The view function for [" + entityId + "]", thrown);
             return new Loaded(
                     absence,
                     new Failure("Failed to compute the row: " + Failures.describe(thrown), thrown, false),

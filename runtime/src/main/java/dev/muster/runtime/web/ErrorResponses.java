@@ -3,6 +3,7 @@ package dev.muster.runtime.web;
 import dev.muster.crdt.NotCaughtUp;
 import dev.muster.crdt.RightsNotReceived;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.runtime.InvalidPageToken;
 import dev.muster.runtime.ViewUnavailable;
@@ -71,6 +72,9 @@ record ErrorResponses(
         } else if (isKeyed && isReplicaBehind(FailureProblem.unwrap(thrown))) {
             return WebResponse.problem(503, "the data is temporarily unavailable")
                     .with("Retry-After", "1");
+        }
+        if (!hadNodeStopped) {
+            ApplicationFailures.report("The handler for [" + request.path() + "]", thrown);
         }
         LOG.warn("The handler for [{}] [{}] failed", request.method(), request.path(), thrown);
         return hadNodeStopped

@@ -2,6 +2,7 @@ package dev.muster.sharding.workflow;
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.log.ThrowableText;
+import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.foundation.codec.EncodedValue;
@@ -135,6 +136,7 @@ record StepInvoker(EntityName workflow, TypeProtocol protocol) {
     }
 
     private void logFailure(String functionName, StepDefinition<?, ?> step, Throwable thrown) {
+        ApplicationFailures.report(workflow.type() + " [" + workflow.id() + "]", thrown);
         LOG.warn("{} of step [{}] failed in workflow {}", functionName, step.name(), workflow, thrown);
     }
 }

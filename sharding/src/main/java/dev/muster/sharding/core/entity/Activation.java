@@ -4,6 +4,7 @@ import static dev.muster.sharding.foundation.observation.EntityStep.Result.SUCCE
 
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
+import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.membership.threads.HeldEffects;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestContext;
@@ -810,6 +811,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     }
 
     private void failStart(Throwable cause, RequestObstacle obstacle, boolean isFromUserCode) {
+        if (isFromUserCode) {
+            ApplicationFailures.report(label(), cause);
+        }
         shard().unreadableEntities().onStartFailed(entityId(), storage.unreadableData());
         entities().typeContext().environment().onEntityFailed(cause, ReplyTo.IGNORE);
         if (obstacle == RequestObstacle.STORE_FAILED

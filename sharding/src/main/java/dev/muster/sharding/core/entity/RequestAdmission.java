@@ -1,6 +1,7 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
@@ -135,6 +136,7 @@ public final class RequestAdmission {
     private boolean passesCheck(RequestDelivery delivery, Object request, EntityInstance instance) {
         BehaviorOutput refusal = instance.checkRequest(request, delivery.context());
         if (refusal instanceof BehaviorOutput.Fail fail) {
+            ApplicationFailures.report(delivery.label(), fail.cause());
             counters.failures.increment();
             instance.mailbox()
                     .logFailure(

@@ -1,12 +1,14 @@
 package dev.muster.sharding.core.entity;
 
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.core.behavior.DeliveryTracker;
 import dev.muster.sharding.core.behavior.WriteBlockedException;
 import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
 import dev.muster.sharding.foundation.observation.EntityStep.Result;
+import dev.muster.sharding.foundation.observation.TurnObserver;
 import dev.muster.sharding.foundation.request.FailureCodec;
 import dev.muster.sharding.foundation.request.ReplyTo;
 import java.util.List;
@@ -32,6 +34,7 @@ final class TurnRunner {
 
     private final EntityInstance instance;
     private final EntityMailbox mailbox;
+    private final @Nullable TurnObserver observer;
 
     /** Null unless turns are being grouped, or a write or an erasure is in progress. */
     private @Nullable Commit commit;
@@ -53,11 +56,16 @@ final class TurnRunner {
     TurnRunner(EntityInstance instance) {
         this.instance = instance;
         this.mailbox = instance.mailbox();
+        this.observer = TurnObserver.forInstance(mailbox.node(), mailbox.entityType(), mailbox.entityId());
     }
 
     /** Continues a turn whose handler has returned. */
     void run(Turn turn) {
+        long beforeCheckNanos = observer == null ? 0 : mailbox.platform().nanoTime();
         boolean awaitsLease = mustAwaitLease(turn);
+        if (observer != null && !awaitsLease) {
+            observer.onTurnPermitted(beforeCheckNanos);
+        }
         if (held != null && held.tryHold(turn)) {
             return;
         }
@@ -198,6 +206,7 @@ final class TurnRunner {
     }
 
     private void fail(Turn turn, Throwable cause) {
+        ApplicationFailures.report(mailbox.label(), cause);
         if (turn.failsInstance()) {
             if (failure != null) { // Only the last failure is logged by the restart.
                 mailbox.logFailure(LOG, "failed", failure.userCause());
