@@ -588,6 +588,7 @@
               dev.muster.testkit.formation,
               dev.muster.testkit.limits,
               dev.muster.testkit.listener,
+              dev.muster.testkit.monitor,
               dev.muster.testkit.network,
               dev.muster.testkit.pekko,
               dev.muster.testkit.stall</excludePackageNames>

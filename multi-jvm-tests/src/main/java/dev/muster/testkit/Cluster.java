@@ -9,7 +9,11 @@ import dev.muster.faults.link.FaultyNetwork;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.Internal;
 import dev.muster.runtime.Node;
+import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.Request;
 import dev.muster.testkit.limits.FillableDisk;
+import dev.muster.testkit.monitor.ClusterMonitor;
 import dev.muster.testkit.network.NodeAttachments;
 import dev.muster.testkit.pekko.ArteryConnections;
 import dev.muster.testkit.process.JvmProcess;
@@ -24,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
@@ -72,6 +77,7 @@ public final class Cluster implements AutoCloseable {
     private final ClusterDiagnostics diagnostics;
     private final ConditionWaiter waiter;
     private final List<ClusterNode> nodes = new CopyOnWriteArrayList<>();
+    private final AtomicInteger workloadCount = new AtomicInteger();
 
     Cluster(ClusterResources resources) {
         this.resources = resources;
@@ -440,6 +446,36 @@ public final class Cluster implements AutoCloseable {
         run.await();
     }
 
+    /**
+     * Sends requests and queries through all nodes while a fault plan runs and the cluster {@linkplain #recover
+     * recovers}, and asserts that every request took effect exactly once and that no query was stale.
+     *
+     * <pre>{@code
+     * cluster.checkWorkload(plan, Counter.class, List.of("a", "b"),
+     *         id -> new Counter.Add(1), counter -> counter.await(new Counter.Get()));
+     * }</pre>
+     *
+     * <p>Each request has an idempotency key, and is retried through the other nodes until it is answered. A rejected
+     * request must leave the count unchanged. The calls are recorded in the test's history. Both functions run in the
+     * nodes' JVMs, and nothing else may change the counts in the meantime.
+     *
+     * @param type an entity type that stores its state
+     * @param request returns a request that raises the count of the entity with that id by one. A retry calls it
+     *     again, so it must return an equal request each time
+     * @param query reads that count
+     * @throws AssertionError if a count is wrong, if a call fails because the application has thrown, if no request is
+     *     accepted, or if one is still unanswered {@link #PATIENCE} after the recovery
+     * @throws IllegalArgumentException if there are no ids, or for the reasons of {@link #run(FaultPlan)}
+     */
+    public <E extends Entity<E>> void checkWorkload(
+            FaultPlan plan,
+            Class<E> type,
+            List<String> ids,
+            RemoteCall<String, Request<E, ?>> request,
+            RemoteCall<EntityRef<E>, Number> query) {
+        new WorkloadDriver(this, new Workload<>(type, request, query), ids, workloadCount.incrementAndGet()).run(plan);
+    }
+
     /** Adds a line to the test's timeline, which is written to {@code timeline.txt} if the test fails. */
     public void note(String text) {
         recorder.recordAction(text);
@@ -467,6 +503,12 @@ public final class Cluster implements AutoCloseable {
     /** Throws an {@link AssertionError} with the exit code and log tail if a node's JVM has exited unexpectedly. */
     void requireNoUnexpectedExit() {
         diagnostics.requireNoUnexpectedExit();
+    }
+
+    /** Returns the monitor once it has the latest reports of the nodes. */
+    ClusterMonitor collectReports() {
+        diagnostics.collectReports();
+        return recorder.monitor();
     }
 
     TestRecorder recorder() {

@@ -1,5 +1,6 @@
 package dev.muster.testkit;
 
+import dev.muster.testkit.monitor.NodeReporter;
 import dev.muster.testkit.process.Debugging;
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +14,8 @@ record ClusterDiagnostics(List<ClusterNode> nodes, ClusterResources resources, C
         implements ConditionWaiter.WaitContext {
     /** The timeout for querying a node for diagnostics. */
     static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
+
+    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
     @Override
     public Duration stallTimeSince(long nanos) {
@@ -41,6 +44,37 @@ record ClusterDiagnostics(List<ClusterNode> nodes, ClusterResources resources, C
                 .map(stall -> "\nthe longest stall of this machine: " + stall)
                 .orElse("");
         return describeViews() + "\n" + faults.describe() + stalls;
+    }
+
+    /** Waits until the monitor has the reports of every node that responds. */
+    void collectReports() {
+        long requestNanos = System.nanoTime();
+        List<String> flushing = nodes.stream()
+                .filter(node -> tryRequestFlush(node, requestNanos))
+                .map(ClusterNode::name)
+                .toList();
+        TestRecorder recorder = resources.recorder();
+        long deadlineNanos = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
+        try {
+            for (long version = recorder.events().version();
+                    !flushing.stream().allMatch(name -> recorder.monitor().hasFlushed(name, requestNanos))
+                            && deadlineNanos - System.nanoTime() > 0;
+                    version = recorder.events().version()) {
+                recorder.events().awaitChange(version, deadlineNanos - System.nanoTime());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static boolean tryRequestFlush(ClusterNode node, long requestNanos) {
+        try {
+            return node.isAlive()
+                    && !node.isPaused()
+                    && node.call(member -> NodeReporter.flushAndConfirm(requestNanos), FLUSH_TIMEOUT);
+        } catch (RuntimeException unresponsive) { // Its earlier reports are still checked.
+            return false;
+        }
     }
 
     /** Queries each node for its view of the membership and returns one line per node. */

@@ -122,14 +122,23 @@ final class ClusterExtension
 
     private static void runWithStallGuard(Invocation<Void> invocation, ExtensionContext context) throws Throwable {
         TestRun run = getOrCreateRun(context);
-        StallGuard.guard(invocation, run::invalidatingStall, run.spec().onStall());
+        StallGuard.guard(
+                () -> {
+                    try {
+                        return invocation.proceed();
+                    } catch (Throwable failure) {
+                        throw run.explain(failure);
+                    }
+                },
+                run::invalidatingStall,
+                run.spec().onStall());
     }
 
     private static void runTestWithStallGuard(Invocation<Void> invocation, ExtensionContext context) throws Throwable {
         runWithStallGuard(
                 () -> {
                     invocation.proceed();
-                    getOrCreateRun(context).requireNoUnexpectedExit();
+                    getOrCreateRun(context).requireInvariants();
                     return null;
                 },
                 context);

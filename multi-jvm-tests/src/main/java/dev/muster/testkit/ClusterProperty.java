@@ -17,12 +17,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <pre>{@code
  * @ClusterProperty(runs = 5, duration = "20s", faults = {FaultKind.CRASH, FaultKind.PARTITION})
- * void nothing_acknowledged_is_lost(Cluster cluster, FaultPlan plan, History history) {
- *     cluster.awaitAllUp();
- *     cluster.runUnder(plan, () -> load(cluster, history));
- *     cluster.recover();
- *     cluster.awaitAllUp();
- *     Checks.all(history.transcript()).requireValid();
+ * void nothing_acknowledged_is_lost(Cluster cluster, FaultPlan plan) {
+ *     cluster.checkWorkload(plan, Counter.class, List.of("a", "b"),
+ *             id -> new Counter.Add(1), counter -> counter.await(new Counter.Get()));
  * }
  * }</pre>
  *

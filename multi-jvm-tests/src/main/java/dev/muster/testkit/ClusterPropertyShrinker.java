@@ -90,7 +90,7 @@ final class ClusterPropertyShrinker {
         try {
             method.setAccessible(true);
             method.invoke(instance, attemptArguments);
-            attempt.requireNoUnexpectedExit();
+            attempt.requireInvariants();
             return attempt;
         } catch (InvocationTargetException thrown) {
             throw thrown.getCause() == null ? thrown : thrown.getCause();

@@ -1,5 +1,6 @@
 package dev.muster.testkit;
 
+import dev.muster.runtime.Profile;
 import dev.muster.sharding.Entity;
 import dev.muster.testkit.formation.Formation;
 import dev.muster.testkit.network.DeclaredFaults;
@@ -25,6 +26,7 @@ record ClusterSettings(
         boolean autoStart,
         List<Class<? extends Entity<?>>> entities,
         Release release,
+        Profile profile,
         Class<? extends NodeSetup> setup,
         List<String> jvmFlags,
         String title,
@@ -57,6 +59,7 @@ record ClusterSettings(
                 test.autoStart(),
                 List.of(test.entities()),
                 Release.of(Arrays.stream(test.release()).map(Path::of).toArray(Path[]::new)),
+                test.profile(),
                 test.setup(),
                 List.of(test.jvmFlags()),
                 title,
@@ -74,6 +77,7 @@ record ClusterSettings(
                 autoStart,
                 entities,
                 release,
+                profile,
                 setup,
                 jvmFlags,
                 title + suffix,

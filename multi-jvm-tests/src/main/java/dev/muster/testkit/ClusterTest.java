@@ -3,6 +3,7 @@ package dev.muster.testkit;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.NetworkMode;
 import dev.muster.membership.marker.Internal;
+import dev.muster.runtime.Profile;
 import dev.muster.sharding.Entity;
 import dev.muster.testkit.formation.Formation;
 import java.lang.annotation.Documented;
@@ -34,6 +35,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * log to {@code target/cluster/<class>.<method>/<node>.log}. When a test fails, the kit prints the tail of each log and
  * writes reports to that directory. All nodes exit with the test, even if the test's JVM is killed. A test method can
  * also declare a {@link dev.muster.testkit.history.History} parameter.
+ *
+ * <p>Every test fails if two instances of one entity have had effects at the same time. If the application has thrown
+ * an exception on a node, the message of a failed test begins with the first one.
  *
  * <p>Without network {@link #faults}, nodes use plain loopback addresses. Otherwise the kit selects the most realistic
  * network mode that is available and supports all declared faults, and prints its choice to standard output. If there
@@ -80,6 +84,12 @@ public @interface ClusterTest {
      * code that the test was built with.
      */
     String[] release() default {};
+
+    /**
+     * The timings of the nodes. The default is {@link Profile#LOCAL}, which replaces a failed node soonest. Choose the
+     * profile of your production cluster to test its delays.
+     */
+    Profile profile() default Profile.LOCAL;
 
     /** Applies additional settings to each node before it starts. The default changes nothing. */
     Class<? extends NodeSetup> setup() default NodeSetup.Plain.class;

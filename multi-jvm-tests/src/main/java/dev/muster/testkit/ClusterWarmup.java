@@ -1,6 +1,7 @@
 package dev.muster.testkit;
 
 import dev.muster.runtime.Node;
+import dev.muster.runtime.Profile;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.testkit.network.LoopbackPorts;
@@ -52,6 +53,7 @@ record ClusterWarmup(String dataDirectory) implements TargetFactory<AutoCloseabl
                         dataDirectory,
                         null,
                         List.of(WarmupCounter.class),
+                        Profile.LOCAL,
                         NodeSetup.Plain.class)
                 .start();
     }

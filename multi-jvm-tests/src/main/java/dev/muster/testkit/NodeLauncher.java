@@ -182,6 +182,7 @@ final class NodeLauncher {
                 settings.dataDirectory().toString(),
                 postgresqlUrl,
                 releaseOf(name).hostedEntityTypes(settings.entities()),
+                settings.profile(),
                 settings.setup());
     }
 

@@ -10,6 +10,7 @@ import dev.muster.sharding.Entity;
 import dev.muster.testkit.control.EventPusher;
 import dev.muster.testkit.formation.MemberChanged;
 import dev.muster.testkit.formation.NodeTerminated;
+import dev.muster.testkit.monitor.NodeReporter;
 import dev.muster.testkit.process.TargetFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,6 +37,7 @@ record TestNodeFactory(
         String dataDirectory,
         @Nullable String postgresqlUrl,
         List<Class<? extends Entity<?>>> entities,
+        Profile profile,
         Class<? extends NodeSetup> setup)
         implements TargetFactory<Node> {
     private static final String LOOPBACK_PREFIX = "127.";
@@ -51,7 +53,7 @@ record TestNodeFactory(
                 .host(host)
                 .port(port)
                 .joinTimeout(joinTimeout)
-                .profile(Profile.LOCAL)
+                .profile(profile)
                 .data(Path.of(dataDirectory));
         if (postgresqlUrl != null) {
             node.postgresql(postgresqlUrl);
@@ -62,7 +64,10 @@ record TestNodeFactory(
         configureDiscovery(node);
         entities.forEach(type -> registerEntity(node, type));
         instantiate(setup).prepare(name, node);
-        return pushMembershipEvents(node.start());
+        NodeReporter.install();
+        Node started = node.start();
+        NodeReporter.ignoreOtherNodes(started.self().node().address());
+        return pushMembershipEvents(started);
     }
 
     private static boolean isSet(String key) {
@@ -107,6 +112,7 @@ record TestNodeFactory(
     private static void pushEvent(MembershipEvent event, NodeId self, Node node) {
         EventPusher.push(MemberChanged.of(event, node.membership()));
         if (event instanceof MembershipEvent.Removed && event.node().equals(self)) {
+            NodeReporter.flush(); // The test may kill the JVM as soon as it sees the next event.
             EventPusher.push(new NodeTerminated());
         }
     }

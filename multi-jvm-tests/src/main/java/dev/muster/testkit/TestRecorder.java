@@ -4,6 +4,8 @@ import dev.muster.testkit.control.PushedEvent;
 import dev.muster.testkit.formation.NodeTerminated;
 import dev.muster.testkit.history.Event;
 import dev.muster.testkit.history.History;
+import dev.muster.testkit.monitor.ClusterMonitor;
+import dev.muster.testkit.monitor.NodeReport;
 import dev.muster.testkit.process.JvmLaunchSpec;
 
 /** Records the events, timeline and history of one test run. Thread safe. */
@@ -12,11 +14,13 @@ final class TestRecorder {
     private final History history;
     private final NodeEventLog events = new NodeEventLog();
     private final TestTimeline timeline;
+    private final ClusterMonitor monitor;
 
     TestRecorder(long beginNanos, History history) {
         this.beginNanos = beginNanos;
         this.history = history;
         this.timeline = new TestTimeline(beginNanos);
+        this.monitor = new ClusterMonitor(beginNanos);
     }
 
     long beginNanos() {
@@ -29,6 +33,10 @@ final class TestRecorder {
 
     TestTimeline timeline() {
         return timeline;
+    }
+
+    ClusterMonitor monitor() {
+        return monitor;
     }
 
     History history() {
@@ -47,6 +55,13 @@ final class TestRecorder {
     }
 
     private void onEvent(int launchNumber, PushedEvent pushed) {
+        if (pushed.value() instanceof NodeReport report) {
+            monitor.onReport(pushed.process(), pushed.nodeNanos(), report);
+            if (report instanceof NodeReport.Flushed) {
+                events.wakeWaiters();
+            }
+            return;
+        }
         ClusterEvent event = new ClusterEvent(pushed.process(), pushed.nodeNanos(), pushed.value());
         timeline.addEvent(event);
         if (pushed.value() instanceof Event.Observation observation) {

@@ -5,6 +5,7 @@ import dev.muster.faults.FaultPlan;
 import dev.muster.faults.NetworkMode;
 import dev.muster.faults.link.FaultyNetwork;
 import dev.muster.testkit.history.History;
+import dev.muster.testkit.monitor.ClusterMonitor;
 import dev.muster.testkit.network.NetworkChoice;
 import dev.muster.testkit.process.Debugging;
 import dev.muster.testkit.stall.Stall;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
 
@@ -142,14 +145,32 @@ final class TestRun {
     }
 
     /**
-     * Checks that no node's JVM has exited unexpectedly.
+     * Checks what every test has to satisfy when its body has returned.
      *
-     * @throws AssertionError with the exit code and log tail of such a node
+     * @throws AssertionError if a node's JVM has exited unexpectedly, or an entity has had two owners
      */
-    void requireNoUnexpectedExit() {
+    void requireInvariants() {
         if (cluster != null) {
             cluster.requireNoUnexpectedExit();
+            cluster.collectReports().firstOverlap().ifPresent(overlap -> {
+                throw new AssertionError(overlap);
+            });
         }
+    }
+
+    /**
+     * Returns the failure to report for a test. It begins with the application's first exception and with an entity
+     * that had two owners, if there are any, because they are the likely causes.
+     */
+    Throwable explain(Throwable thrown) {
+        if (cluster == null || thrown instanceof TestAbortedException) {
+            return thrown;
+        }
+        ClusterMonitor monitor = cluster.collectReports();
+        String causes = Stream.concat(monitor.firstException().stream(), monitor.firstOverlap().stream())
+                .filter(cause -> !cause.equals(thrown.getMessage()))
+                .collect(Collectors.joining("\n"));
+        return causes.isEmpty() ? thrown : new AssertionError(causes + "\nThe test failed with " + thrown, thrown);
     }
 
     /** Records a failure of the test. Only the first one is reported. */

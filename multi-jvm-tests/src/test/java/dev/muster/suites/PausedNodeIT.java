@@ -7,6 +7,7 @@ import dev.muster.membership.MembershipEvent.Unreachable;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
+import dev.muster.testkit.LaunchedTests;
 import dev.muster.testkit.history.Checks;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.history.Verdict;
@@ -110,15 +111,24 @@ class PausedNodeIT {
         Audit.requireValid(cluster, cluster.node("n1"), history);
     }
 
-    @Test
     @ClusterTest(nodes = 3, entities = Ledger.class, setup = ActivationTracker.class)
-    void history_check_detects_a_node_that_ignores_its_lease_and_overlaps_its_replacement(
-            Cluster cluster, History history) {
-        cluster.node("n3").run(LeaseBypass::make);
+    static class IgnoringItsLease {
+        @Test
+        void wake(Cluster cluster, History history) {
+            cluster.node("n3").run(LeaseBypass::make);
 
-        wakeAfterReplacement(cluster, history);
+            wakeAfterReplacement(cluster, history);
 
-        assertThat(Checks.singleInstance(history.transcript())).isInstanceOf(Verdict.Violation.class);
+            assertThat(Checks.singleInstance(history.transcript())).isInstanceOf(Verdict.Violation.class);
+        }
+    }
+
+    @Test
+    void history_check_and_kit_detect_a_node_that_ignores_its_lease_and_overlaps_its_replacement() {
+        LaunchedTests launched = LaunchedTests.of(IgnoringItsLease.class, Map.of("cluster.stall-bound", "10m"));
+
+        // A failure of the test's own assertion would be the cause.
+        assertThat(launched.failure()).hasMessageContaining("had two owners").hasNoCause();
     }
 
     /**

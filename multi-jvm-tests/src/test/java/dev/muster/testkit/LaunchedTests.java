@@ -18,9 +18,9 @@ import org.junit.platform.launcher.core.LauncherFactory;
  * @param results the results by display name
  * @param printed the output on standard error during the run
  */
-record LaunchedTests(Map<String, TestExecutionResult> results, String printed) {
+public record LaunchedTests(Map<String, TestExecutionResult> results, String printed) {
     /** Runs the tests of the class with the given JUnit configuration parameters. */
-    static LaunchedTests of(Class<?> test, Map<String, String> parameters) {
+    public static LaunchedTests of(Class<?> test, Map<String, String> parameters) {
         Map<String, TestExecutionResult> results = new TreeMap<>();
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream err = System.err;
@@ -47,7 +47,7 @@ record LaunchedTests(Map<String, TestExecutionResult> results, String printed) {
     }
 
     /** Returns the failure of the class's only test. */
-    Throwable failure() {
+    public Throwable failure() {
         if (results.size() != 1) {
             throw new AssertionError("one test was expected, were " + results);
         }

@@ -1,0 +1,46 @@
+package dev.muster.testkit;
+
+import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.Request;
+
+/** An event-sourced counter, into which a test can plant a bug. */
+final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
+    record Add(long by) implements Request<Counter, Long> {}
+
+    record Get() implements Request<Counter, Long> {}
+
+    record Added(long by) {}
+
+    enum Bug {
+        NONE,
+        /** Queries read a field that a recovery does not restore, which only a fault reveals. */
+        CACHES_THE_TOTAL,
+        THROWS_AT_THREE,
+        REJECTS_FROM_THREE
+    }
+
+    private long cachedTotal;
+
+    Counter() {
+        this(Bug.NONE);
+    }
+
+    Counter(Bug bug) {
+        super(0L);
+        on(Add.class, add -> {
+            if (bug == Bug.THROWS_AT_THREE && state() == 3) {
+                throw new IllegalStateException("planted");
+            } else if (bug == Bug.REJECTS_FROM_THREE && state() >= 3) {
+                return reject("full");
+            }
+            cachedTotal += add.by();
+            return persist(new Added(add.by())).thenReply(total -> total);
+        });
+        on(Get.class, get -> reply(bug == Bug.CACHES_THE_TOTAL ? cachedTotal : state()));
+    }
+
+    @Override
+    protected Long apply(Long total, Added event) {
+        return total + event.by();
+    }
+}

@@ -1,0 +1,128 @@
+package dev.muster.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.muster.faults.FaultKind;
+import dev.muster.faults.FaultPlan;
+import dev.muster.runtime.Node;
+import dev.muster.testkit.history.Event;
+import dev.muster.testkit.history.History;
+import dev.muster.testkit.history.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.platform.engine.TestExecutionResult;
+
+class WorkloadIT {
+    private static final FaultPlan NO_FAULTS = new FaultPlan(List.of());
+
+    /** The pause and the partition are long enough for a failover. */
+    private static final String EVERY_KIND = """
+            1s  crash n1 2s
+            15s partition n3|n1,n2 10s
+            27s crash n3 1s
+            42s pause n2 10s
+            """;
+
+    static final class Caching implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            node.entity(Counter.class, () -> new Counter(Counter.Bug.CACHES_THE_TOTAL));
+        }
+    }
+
+    static final class Throwing implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            node.entity(Counter.class, () -> new Counter(Counter.Bug.THROWS_AT_THREE));
+        }
+    }
+
+    static final class Rejecting implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            node.entity(Counter.class, () -> new Counter(Counter.Bug.REJECTS_FROM_THREE));
+        }
+    }
+
+    @ClusterTest(nodes = 3, setup = Caching.class)
+    static class CachedVisits extends VisitsUnderFaultsIT {
+        @Override
+        @ClusterProperty(
+                faults = {FaultKind.CRASH, FaultKind.PAUSE, FaultKind.PARTITION},
+                shrinkTries = 0)
+        void counts_every_visit_once(Cluster cluster, FaultPlan plan) {
+            super.counts_every_visit_once(cluster, plan);
+        }
+    }
+
+    @ClusterTest(nodes = 1, setup = Throwing.class)
+    static class ThrowingVisits {
+        @Test
+        void count(Cluster cluster) {
+            countVisits(cluster, FaultPlan.parse("60s restart n1"));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void the_test_in_the_guide_passes_a_correct_application(@TempDir Path directory) throws IOException {
+        LaunchedTests launched = launchUnderEveryKind(VisitsUnderFaultsIT.class, directory);
+
+        assertThat(launched.results().values()).containsExactly(TestExecutionResult.successful());
+    }
+
+    @Test
+    @Tag("slow")
+    void the_test_in_the_guide_catches_a_count_that_a_failover_loses(@TempDir Path directory) throws IOException {
+        LaunchedTests launched = launchUnderEveryKind(CachedVisits.class, directory);
+
+        assertThat(launched.failure()).hasMessageStartingWith("the history does not pass: counter range: lost: ");
+    }
+
+    @Test
+    @Tag("extended")
+    void a_failed_test_begins_with_the_first_exception_of_the_application() {
+        LaunchedTests launched = LaunchedTests.of(ThrowingVisits.class, Map.of("cluster.stall-bound", "10m"));
+
+        String firstLine = "Counter [home] on n1 threw java.lang.IllegalStateException: planted";
+        assertThat(launched.failure())
+                .hasMessageStartingWith(firstLine + "\n\tat " + Counter.class.getName())
+                .hasMessageContaining("A call of the workload failed");
+        assertThat(launched.printed()).contains(" failed: java.lang.AssertionError: " + firstLine);
+    }
+
+    @Test
+    @Tag("extended")
+    @ClusterTest(nodes = 1, setup = Rejecting.class)
+    void rejected_requests_do_not_count_and_must_not_be_the_only_ones(Cluster cluster, History history) {
+        cluster.node("n1").run(node -> node.entity(Counter.class, "home").await(new Counter.Add(2)));
+
+        countVisits(cluster, NO_FAULTS);
+
+        assertThat(history.transcript().events())
+                .anyMatch(event ->
+                        event instanceof Event.Ended ended && ended.outcome().equals(new Outcome.Failed("rejected")));
+        assertThatThrownBy(() -> countVisits(cluster, NO_FAULTS)).hasMessageStartingWith("The entities rejected all");
+    }
+
+    private static void countVisits(Cluster cluster, FaultPlan plan) {
+        cluster.checkWorkload(
+                plan,
+                Counter.class,
+                List.of("home"),
+                id -> new Counter.Add(1),
+                counter -> counter.await(new Counter.Get()));
+    }
+
+    private static LaunchedTests launchUnderEveryKind(Class<?> test, Path directory) throws IOException {
+        Path plan = Files.writeString(directory.resolve("plan.txt"), EVERY_KIND);
+        return LaunchedTests.of(test, Map.of("cluster.plan", plan.toString(), "cluster.stall-bound", "10m"));
+    }
+}
