@@ -1,1 +1,3 @@
-import dev.muster.testkit.history.Outcome;
+abstract class Context {
+    Cluster cluster;
+}
