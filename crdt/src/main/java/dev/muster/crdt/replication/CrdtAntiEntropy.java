@@ -154,7 +154,7 @@ final class CrdtAntiEntropy {
         if (nowNanos - neighbor.nextSummaryNanos < 0) {
             return;
         }
-        if (peerFactor > 1 && neighbor.isPeer && !neighbor.awaitsSummary && !isAwaited()) {
+        if (peerFactor > 1 && neighbor.isPeer && !neighbor.awaitsSummary && !isAwaited() && agreement.isInSync(neighbor)) {
             if (!neighbor.equals(peerInTurn)) {
                 return;
             }

@@ -86,6 +86,13 @@ final class CollectorChoice {
         latestAttemptNanos = nowNanos + 3 * intervalNanos + jitterNanos;
     }
 
+    /** Makes the first attempt due while a successor can still save the lease. */
+    void onLeaseEnding(long nowNanos) {
+        if (attempts == 0) {
+            nextAttemptNanos = nowNanos;
+        }
+    }
+
     /** Returns the candidate to ask next, if the certificates have stopped or the current collector is about to go. */
     Optional<NodeId> solicitIfDue(
             long nowNanos, SortedSet<NodeId> candidates, Comparator<NodeId> ranking, Predicate<NodeId> isPreferred) {

@@ -146,6 +146,9 @@ public final class LeasePolls {
     /** Asks another collector and sends this node's own polls, as far as these are due. */
     public void tick(long nowNanos, Context context) {
         countEarlyCertificate(nowNanos);
+        if (holder.hasLease(nowNanos) && holder.expiryNanos() - nowNanos < intervalNanos * 5 / 2) {
+            choice.onLeaseEnding(nowNanos);
+        }
         // A joiner waits until it has heard from the members, or it would choose itself.
         if (isActive() && (2 * participants.size() > census.voters().size() || Standing.isVoter(census, self))) {
             choice.solicitIfDue(nowNanos, participants, ranking(), this::isPreferred)

@@ -86,6 +86,23 @@ class LeasePollsTest {
     }
 
     @Test
+    void a_member_asks_another_collector_before_late_polls_have_used_up_its_lease() {
+        long first = ballot(poll(null)).number();
+        node.sleep(200);
+        List<DowningOutput> answer = poll(certificate(first, 9, 0));
+        node.sleep(1_500);
+        poll(certificate(ballot(answer).number(), 9, 0));
+
+        assertThat(node.run(600)).noneMatch(LeasePollsTest::isPartOfPoll);
+        assertThat(node.run(500)).anyMatch(LeasePollsTest::isPartOfPoll);
+        assertThat(node.isEntitled()).isTrue();
+    }
+
+    private static boolean isPartOfPoll(DowningOutput output) {
+        return output instanceof DowningOutput.Send send && (send.message() instanceof Ballot || send.message() instanceof Poll);
+    }
+
+    @Test
     void a_certificate_for_a_request_from_before_a_suspension_gives_no_lease() {
         long request = ballot(poll(null)).number();
 

@@ -92,10 +92,12 @@ public final class CassandraSchema {
         Map<Boolean, List<String>> byIsSchemaChange = splitStatements(renderScript(keyspace, replication)).stream()
                 .collect(Collectors.partitioningBy(cql -> cql.matches("(?s)(CREATE|ALTER) .*")));
         List<String> changes = new ArrayList<>(byIsSchemaChange.getOrDefault(true, List.of()));
-        List<String> writes = byIsSchemaChange.getOrDefault(false, List.of());
+        List<String> writes = new ArrayList<>(byIsSchemaChange.getOrDefault(false, List.of()));
         // With schema metadata on, the driver would read the whole schema again after each statement. With it off, the
         // driver also skips its own wait for agreement.
         return requireOwnTables(session, keyspace)
+                .thenAccept(hasOldColumns -> writes.replaceAll(
+                        cql -> hasOldColumns ? cql.replace("'muster', " + VERSION, "'muster', " + PREVIOUS_VERSION) : cql))
                 .thenCompose(checked -> KeyspaceReplication.read(session, keyspace))
                 // Even with IF NOT EXISTS, this statement needs a right on all keyspaces.
                 .thenAccept(
@@ -200,7 +202,7 @@ public final class CassandraSchema {
     static CompletableFuture<StoreIdentity> verifyOrCreate(CqlSession session, CassandraSettings settings) {
         return requireOwnTables(session, settings.keyspace())
                 .thenCompose(hasOldColumns -> readIdentity(session, settings)
-                        // The script records version 3 for old tables too, if they have been emptied.
+                        // The printed script records version 3 for old tables too, if they have been emptied.
                         .thenApply(store -> hasOldColumns ? store.withVersion(PREVIOUS_VERSION) : store))
                 .exceptionallyCompose(failure -> {
                     Throwable cause = PluginFutures.unwrap(failure);

@@ -34,7 +34,9 @@ public final class CassandraWitness implements Witness {
     private static final String WRITE = "UPDATE ${keyspace}.cluster_record"
             + " SET revision = ?, cluster_id = ?, voters = ?, removed = ? WHERE name = ? IF revision = ?";
 
-    private static final String ADD_NODE = "INSERT INTO ${keyspace}.store (name, made_second) VALUES (?, ?)";
+    /** The write time is that of the fast fence's marks, so a node whose role may not use it stays unlisted. */
+    private static final String ADD_NODE =
+            "INSERT INTO ${keyspace}.store (name, made_second) VALUES (?, ?) USING TIMESTAMP ?";
 
     private final CassandraSession session;
     private final String clusterName;
@@ -68,8 +70,8 @@ public final class CassandraWitness implements Witness {
                 : session.storeIdentity()
                         .thenCompose(store -> store.version() == CassandraSchema.VERSION
                                 ? completedFuture(true)
-                                : session.execute(ADD_NODE, KeyspaceUpgrade.rowOf(node), node.uid())
-                                        .thenApply(added -> true))
+                                : session.execute(ADD_NODE, KeyspaceUpgrade.rowOf(node), node.uid(), Erasure.TIMESTAMP_MICROS + System.currentTimeMillis())
+ .thenApply(added -> true).exceptionallyCompose(failure -> PluginFutures.unwrap(failure) instanceof InvalidQueryException ? completedFuture(false) : failedFuture(failure)))
                         .thenRun(() -> unlistedNode = null);
     }
 

@@ -131,7 +131,7 @@ public final class KeyspaceUpgrade {
             throw new IllegalStateException(
                     "The keyspace was not upgraded, because these members run an earlier release"
                             + " of Muster: " + String.join(", ", old)
-                            + ". Upgrade them first. If they have stopped for good or"
+                            + ", or a guardrail refuses their timestamps. Correct that first. If they have stopped for good or"
                             + " run without a store, name them in --ignore.");
         }
     }
