@@ -1,6 +1,5 @@
 // The list of orders. It watches one page of a view, and opens another watch for each other page or stage.
-import { call } from "./muster-events.js";
-import { element, listenWhileVisible, showConnection } from "./page.js";
+import { dollars, element, listenWhileVisible, newRequest, onSingleClick, post, showConnection } from "./page.js";
 
 const STAGES = {
   HELD: "Held",
@@ -42,7 +41,7 @@ function showPage({ rows, next, failedEntities }) {
 function createRow({ id, value: { since, customer, concert, seats, cents, stage } }) {
   const row = Object.assign(document.createElement("tr"), { title: id, className: stage.toLowerCase() });
   const time = new Date(since).toLocaleTimeString();
-  for (const text of [time, customer, concert, seats.join(", "), `$${(cents / 100).toFixed(2)}`, STAGES[stage]]) {
+  for (const text of [time, customer, concert, seats.join(", "), dollars(cents), STAGES[stage]]) {
     row.insertCell().textContent = text; // Customers choose some of these, so they must never be parsed as HTML.
   }
   return row;
@@ -52,8 +51,9 @@ element("stage").append(...Object.entries(STAGES).map(([stage, text]) => new Opt
 element("stage").onchange = () => watchPage([]);
 element("newer").onclick = () => watchPage(tokens.slice(0, -1));
 element("older").onclick = () => watchPage([...tokens, nextToken]);
-element("rush").onclick = async () => {
-  const response = await call("/rush").catch(() => null);
-  element("message").textContent = response?.ok ? "" : "The rush may not have started.";
-};
+onSingleClick("rush", async () => {
+  element("rush").disabled = true;
+  element("message").textContent = await post(newRequest("/rush"));
+  element("rush").disabled = false;
+});
 watchPage([]);

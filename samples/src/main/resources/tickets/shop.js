@@ -1,15 +1,14 @@
-// The seat map. Buttons only send requests; seats and the order's status change when a watch reports it.
-import { call } from "./muster-events.js";
-import { element, listenWhileVisible, showConnection } from "./page.js";
+// The seat map. Buttons only send requests; the seats, the account and the order change when a watch reports it.
+import { dollars, element, listenWhileVisible, newId, newRequest, onSingleClick, post, showConnection } from "./page.js";
 
-const newId = () => crypto.getRandomValues(new Uint32Array(2)).join("-");
-// The customer and the orders last as long as the tab, so that a reload loses nothing.
-const session = JSON.parse(sessionStorage.getItem("shop")) ?? { customer: newId(), orders: [] };
+// The customer, the orders and the request in progress last as long as the tab, so that a reload loses nothing.
+const session = JSON.parse(sessionStorage.getItem("shop")) ?? { customer: newId(), orders: [], pending: null };
 const saveSession = () => sessionStorage.setItem("shop", JSON.stringify(session));
+const latestOrder = () => session.orders.at(-1);
 let orderBySeat = {};
-let openOrder = null; // The latest order, until it has ended. A customer has one at a time.
-let stopWatchingOrder = null;
-let isRequestPending = false;
+let tickets = [];
+let stage = "ended"; // Of the latest order: "working", "held" or "ended". A customer has one open order at a time.
+let stopWatchingOrder = () => {};
 
 for (const row of "ABCD") {
   for (let number = 1; number <= 6; number++) {
@@ -21,110 +20,105 @@ for (const row of "ABCD") {
 }
 const seats = [...element("seats").elements];
 
+function render() {
+  for (const seat of seats) {
+    const order = orderBySeat[seat.value];
+    // Only a ticket proves that a seat has been paid for.
+    const kind = tickets.includes(`jazz ${seat.value}`) ? "mine" : !order ? "" : session.orders.includes(order) ? "held" : "taken";
+    seat.disabled = Boolean(kind);
+    seat.checked &&= !kind;
+    seat.parentElement.className = kind;
+    seat.title = { held: "Held for you", mine: "Yours", taken: "Taken" }[kind] ?? "";
+  }
+  const isBusy = Boolean(session.pending);
+  element("deposit").ariaDisabled = isBusy; // Unlike a disabled button, it keeps the focus.
+  element("hold").disabled = isBusy || stage !== "ended";
+  element("checkout").disabled = element("release").disabled = isBusy || stage !== "held";
+}
+
 function onSeats(taken) {
   showConnection("good", "Live");
   orderBySeat = taken;
-  if (openOrder && !stopWatchingOrder && !isRequestPending && !Object.values(taken).includes(openOrder)) {
-    watchOrder(openOrder); // The hold has expired.
+  if (stage === "held" && !Object.values(taken).includes(latestOrder())) {
+    watchOrder(); // The hold has expired.
   }
-  showSeats();
+  render();
 }
 
-function showSeats() {
-  for (const seat of seats) {
-    const order = orderBySeat[seat.value];
-    seat.disabled = Boolean(order);
-    seat.checked &&= !order;
-    seat.parentElement.className = !order ? "" : order === openOrder ? "held" : session.orders.includes(order) ? "mine" : "taken";
-    seat.title = { held: "Held for you", mine: "Yours", taken: "Taken" }[seat.parentElement.className] ?? "";
+function onAccount(account) {
+  element("balance").textContent = dollars(account.cents);
+  tickets = account.tickets;
+  if (stage === "held") {
+    watchOrder(); // The order may have been checked out elsewhere, as with curl.
   }
-  element("hold").disabled = Boolean(openOrder);
+  render();
 }
 
-/** Watches an order while it is changing. A hold can last minutes, so it does not keep a connection. */
-function watchOrder(order) {
-  unwatchOrder();
-  openOrder = order;
-  element("checkout").disabled = element("release").disabled = true;
-  stopWatchingOrder = listenWhileVisible(`/orders/${order}/status`, { message: showOrder });
-  showSeats();
+/** Watches the latest order while it is changing. A hold can last minutes, so it does not keep a connection. */
+function watchOrder() {
+  stopWatchingOrder();
+  stopWatchingOrder = listenWhileVisible(`/orders/${latestOrder()}/status`, { message: onOrder });
 }
 
-function unwatchOrder() {
-  stopWatchingOrder?.();
-  stopWatchingOrder = null;
-}
-
-function showOrder({ phase, step, reason }) {
-  const isHeld = phase === "WAITING" && step === "check out";
-  const hasEnded = ["NEW", "DONE", "UNDONE"].includes(phase);
-  const waitingText = isHeld ? "Held for ten minutes" : "Waiting for the payment provider";
-  const texts = { NEW: "", WAITING: waitingText, DONE: "Sold to you", UNDONE: `Canceled: ${reason}` };
-  element("order").textContent = texts[phase] ?? `Working… ${step}`;
-  element("checkout").disabled = element("release").disabled = !isHeld;
-  if (hasEnded || (isHeld && !isRequestPending)) {
-    unwatchOrder();
+function onOrder({ phase, step, reason }) {
+  const ending = { NEW: "", DONE: "Sold to you", UNDONE: `Canceled: ${reason}` }[phase];
+  stage = ending !== undefined ? "ended" : phase === "WAITING" && step === "check out" ? "held" : "working";
+  const progress = step === "transfer" ? "Waiting for the payment provider" : "Working…";
+  element("order").textContent = ending ?? (stage === "held" ? "Held for ten minutes" : progress);
+  if (stage !== "working") {
+    stopWatchingOrder();
   }
-  openOrder = hasEnded ? null : openOrder;
-  showSeats();
-  showBalance();
+  render();
 }
 
-async function showBalance() {
-  const response = await fetch(`/customers/${session.customer}/account`).catch(() => null);
-  if (response?.ok) {
-    element("balance").textContent = `$${((await response.json()).cents / 100).toFixed(2)}`;
+/** Stores a request before it is sent, so that the page repeats it with the same key after a reload. */
+async function send(request) {
+  session.pending = request;
+  saveSession();
+  element("message").textContent = "";
+  if (request.changesOrder) {
+    stopWatchingOrder();
+    stage = "working";
+    element("order").textContent = "Working…";
+    element("order").focus(); // The button is about to be disabled.
   }
-}
-
-async function post(path, successText = "") {
-  try {
-    const response = await call(path);
-    element("message").textContent = response.ok ? successText : (await response.json()).detail;
-  } catch {
-    element("message").textContent = "The shop did not reply. The request may or may not have been handled.";
+  render();
+  element("message").textContent = (await post(request)) || (request.successText ?? "");
+  session.pending = null;
+  saveSession();
+  if (request.changesOrder) {
+    watchOrder();
   }
+  render();
 }
 
-/** Watches the order during the request, and reads its status once more afterward. */
-async function advanceOrder(action) {
-  const order = openOrder;
-  element("order").focus(); // The button is about to be disabled.
-  isRequestPending = true;
-  watchOrder(order);
-  await post(`/orders/${order}/${action}`);
-  isRequestPending = false;
-  if (openOrder === order) {
-    watchOrder(order);
+const changeOrder = (suffix) => send({ ...newRequest(`/orders/${latestOrder()}${suffix}`), changesOrder: true });
+
+onSingleClick("checkout", () => changeOrder("/checkout"));
+onSingleClick("release", () => changeOrder("/cancel"));
+onSingleClick("deposit", () => {
+  if (!session.pending) {
+    send({ ...newRequest(`/customers/${session.customer}/deposit?cents=10000`), successText: "Deposited $100." });
   }
-}
-
-element("deposit").onclick = () => post(`/customers/${session.customer}/deposit?cents=10000`, "Deposited $100.").then(showBalance);
-element("checkout").onclick = () => advanceOrder("checkout");
-element("release").onclick = () => advanceOrder("cancel");
-element("hold").onclick = async () => {
+});
+onSingleClick("hold", () => {
   const chosen = seats.filter((seat) => seat.checked).map((seat) => seat.value);
   if (chosen.length === 0) {
     element("message").textContent = "Choose some seats first.";
     return;
   }
-  element("order").textContent = "Working…";
-  element("order").focus();
-  const order = (openOrder = newId());
-  session.orders.push(order);
-  saveSession();
-  showSeats();
-  isRequestPending = true;
-  await post(`/orders/${order}?customer=${session.customer}&concert=jazz&seats=${chosen}`);
-  isRequestPending = false;
-  watchOrder(order);
-};
+  session.orders.push(newId());
+  changeOrder(`?${new URLSearchParams({ customer: session.customer, concert: "jazz", seats: chosen })}`);
+});
 
-// The order may have been checked out elsewhere, as with curl.
-addEventListener("focus", () => openOrder && !stopWatchingOrder && !isRequestPending && watchOrder(openOrder));
 saveSession();
-showBalance();
 listenWhileVisible("/concerts/jazz/seats", { message: onSeats, disconnected: () => showConnection("doubt", "Reconnecting…") });
-if (session.orders.length) {
-  watchOrder(session.orders.at(-1));
+listenWhileVisible(`/customers/${session.customer}/account`, { message: onAccount, disconnected: () => (element("balance").textContent = "–") });
+if (latestOrder()) {
+  stage = "working";
+  watchOrder();
 }
+if (session.pending) {
+  send(session.pending);
+}
+render();

@@ -10,6 +10,7 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 class OrderListBrowserIT {
     private static final String SEATS = "#orders td:nth-child(4)";
     private static final String MARKUP = "<b>bold</b>";
+    private static final List<String> TWELVE_SEATS =
+            List.of("A1", "A2", "A3", "A4", "A5", "A6", "B1", "B2", "B3", "B4", "B5", "B6");
 
     @RegisterExtension
     static final Chromium CHROMIUM = new Chromium();
@@ -72,9 +75,9 @@ class OrderListBrowserIT {
             Shop serving = cluster.liveNodes().get(1);
             try (Nginx proxy = new Nginx(directory, serving.page())) {
                 Page list = CHROMIUM.open(proxy.address().resolve("/orders.html"));
-                for (int seat = 1; seat <= 12; seat++) {
-                    cluster.hold(URLEncoder.encode(MARKUP, StandardCharsets.UTF_8), "A" + seat);
-                    assertThat(list.locator("tr.held[title=A" + seat + "]")).isVisible();
+                for (String seat : TWELVE_SEATS) {
+                    cluster.hold(URLEncoder.encode(MARKUP, StandardCharsets.UTF_8), seat);
+                    assertThat(list.locator("tr.held[title=" + seat + "]")).isVisible();
                 }
                 assertThat(list.locator(SEATS)).hasText(seatsDownFrom(12, 10));
 
@@ -101,7 +104,9 @@ class OrderListBrowserIT {
     }
 
     private static String[] seatsDownFrom(int highest, int count) {
-        return IntStream.range(0, count).mapToObj(i -> "A" + (highest - i)).toArray(String[]::new);
+        return IntStream.range(0, count)
+                .mapToObj(i -> TWELVE_SEATS.get(highest - i - 1))
+                .toArray(String[]::new);
     }
 
     @Test

@@ -88,7 +88,7 @@ class WatchBrowserIT {
 
             buyer.getByText("Check out").click();
 
-            assertThat(buyer.locator("#order")).containsText("only 0 cents left");
+            assertThat(buyer.locator("#order")).hasText("Canceled: your balance is only $0.00");
             assertThat(bystander.getByLabel("C2")).isEnabled();
             assertThat(CHROMIUM.complaints()).isEmpty();
         }

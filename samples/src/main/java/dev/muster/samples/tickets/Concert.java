@@ -2,17 +2,27 @@ package dev.muster.samples.tickets;
 
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The seats of one concert, as an event-sourced entity. Its state maps each taken seat to the id of the order that
  * holds or bought it.
  */
 public final class Concert extends EventSourcedEntity<Concert, Map<String, String>, Concert.Event> {
+    /** The seats that every concert has, from A1 to D6. */
+    static final List<String> SEATS = Stream.of("A", "B", "C", "D")
+            .flatMap(row -> IntStream.rangeClosed(1, 6).mapToObj(number -> row + number))
+            .toList();
+
+    static final long PRICE_CENTS = 2500;
+
     /** Reserves seats for an order. The request is rejected if any of the seats is already taken. */
     public record Hold(String order, SortedSet<String> seats) implements Request<Concert, Void> {}
 

@@ -2,6 +2,7 @@ package dev.muster.samples.tickets;
 
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -28,15 +29,17 @@ public final class Customer extends DurableEntity<Customer, Customer.Account> {
         on(
                 Deposit.class,
                 deposit -> deposit.cents() < 0 || deposit.cents() > Long.MAX_VALUE - state().cents()
-                        ? reject("cannot deposit " + deposit.cents() + " cents")
+                        ? rejectWithCode("invalid-amount", "cannot deposit " + deposit.cents() + " cents")
                         : save(new Account(state().cents() + deposit.cents(), state().tickets()))
                                 .thenReply(account -> account));
         on(
                 Pay.class,
                 pay -> pay.cents() < 0
-                        ? reject("cannot pay " + pay.cents() + " cents")
+                        ? rejectWithCode("invalid-amount", "cannot pay " + pay.cents() + " cents")
                         : pay.cents() > state().cents()
-                                ? reject("only " + state().cents() + " cents left")
+                                ? rejectWithCode(
+                                        "low-balance",
+                                        "your balance is only $" + BigDecimal.valueOf(state().cents(), 2))
                                 : save(new Account(state().cents() - pay.cents(), state().tickets()))
                                         .thenReply(account -> account));
         on(AddTicket.class, add -> {

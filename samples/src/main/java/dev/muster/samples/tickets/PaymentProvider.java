@@ -14,7 +14,9 @@ public interface PaymentProvider {
     PaymentProvider STAND_IN = (key, concert, cents) -> CompletableFuture.completedFuture("transfer " + key);
 
     /**
-     * Transfers money to the organizer, or back if the amount is negative, and returns a receipt.
+     * Transfers money to the organizer, or back if the amount is negative, and returns a receipt. To decline,
+     * fail the stage with {@link dev.muster.sharding.RequestRejected} and a reason for the customer. After any other
+     * failure, the money may have moved, so the order repeats the call.
      *
      * @param key the same for every attempt at one transfer, so that the provider can detect a duplicate
      */

@@ -1,29 +1,25 @@
 package dev.muster.samples.tickets;
 
 import dev.muster.runtime.Node;
-import dev.muster.runtime.ViewPage;
 import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.api.Api;
+import dev.muster.runtime.web.HttpProblem;
 import dev.muster.runtime.web.Json;
 import dev.muster.runtime.web.Routes;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.runtime.web.WebRequest;
 import dev.muster.runtime.web.WebResponse;
-import dev.muster.sharding.AskTimeout;
-import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.Request;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestRejected;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 
 /** Runs the ticket shop on one node with a seat map and a small HTTP API. Start it with {@code ./muster tickets}. */
 public final class TicketShop {
-    private static final long PRICE_CENTS = 2500;
     private static final int ORDERS_PER_PAGE = 10;
     private static final int ORDERS_PER_RUSH = 50;
 
@@ -43,6 +39,7 @@ public final class TicketShop {
                 .entity(Customer.class, Customer::new)
                 .entity(Listing.class, Listing::new)
                 .entity(Order.class, () -> new Order(provider))
+                .entity(Rush.class, Rush::new)
                 .view(OrderRow.VIEW)
                 .consumer("tickets", Concert.class, (event, sender) -> {
                     if (!event.isGap() && event.event() instanceof Concert.Sold sold) {
@@ -60,11 +57,14 @@ public final class TicketShop {
      * and the port of the JSON API, a free one by default.
      */
     public static void main(String[] arguments) {
+        serve(nodeBuilder(), arguments);
+    }
+
+    static void serve(Node.Builder shop, String[] arguments) {
         int port = arguments.length == 0 ? 8090 : Integer.parseInt(arguments[0]);
         int apiPort = arguments.length < 2 ? 0 : Integer.parseInt(arguments[1]);
         Path data = Path.of(System.getProperty("muster.demo.folder", "data")).resolve("tickets");
-        Node node = nodeBuilder()
-                .data(data)
+        Node node = shop.data(data)
                 .web(port, TicketShop::registerRoutes)
                 .api(apiPort, TicketShop::exposeRequests)
                 .startOrExit();
@@ -73,11 +73,10 @@ public final class TicketShop {
         System.out.println("The shop is open at " + baseUrl);
         System.out.println("Its orders are listed at " + baseUrl + "/orders.html");
         System.out.println("It also has an HTTP API. For example:");
-        List.of(
-                        "customers/ann/deposit?cents=10000",
-                        "orders/1?customer=ann&concert=jazz&seats=A1,A2",
-                        "orders/1/checkout")
-                .forEach(path -> System.out.println("  curl -X POST '" + baseUrl + "/" + path + "'"));
+        String post = "  curl -X POST -H 'Idempotency-Key: %s' '" + baseUrl + "/%s'%n";
+        System.out.printf(post, "deposit-1", "customers/ann/deposit?cents=10000");
+        System.out.printf(post, "hold", "orders/1?customer=ann&concert=jazz&seats=A1,A2");
+        System.out.printf(post, "checkout", "orders/1/checkout");
         System.out.println("  curl " + baseUrl + "/orders/1");
         System.out.println("  curl '" + baseUrl + "/orders?stage=SOLD'");
         System.out.println("  curl " + baseUrl + "/customers/ann");
@@ -104,70 +103,68 @@ public final class TicketShop {
         routes.resource("/muster-events.js", "META-INF/resources/muster-events.js");
         List.of("shop.css", "page.js", "shop.js", "orders.html", "orders.js")
                 .forEach(file -> routes.resource("/" + file, "tickets/" + file));
-        // A real shop would show these to its staff only.
-        routes.get("/orders", request -> {
-            CompletionStage<ViewPage<OrderRow>> page = orders(node, request).page(ORDERS_PER_PAGE);
-            return WebResponse.json(Json.of(page.toCompletableFuture().join()));
-        });
-        routes.withPublicAccess()
-                .events(
-                        "/live/orders",
-                        request -> ServerSentEvents.of(orders(node, request).watch(ORDERS_PER_PAGE)));
-        routes.post("/rush", request -> startRush(node, request));
-        routes.withPublicAccess()
-                .events(
-                        "/concerts/{id}/seats",
-                        request -> ServerSentEvents.of(concert(node, request).watch(new Concert.Taken())));
-        routes.withPublicAccess()
-                .events(
-                        "/orders/{id}/status",
-                        request -> ServerSentEvents.of(order(node, request).watch(Order.status())));
-        routes.post(
-                "/customers/{id}/deposit",
-                request -> askOnce(
-                        customer(node, request),
-                        new Customer.Deposit(Long.parseLong(requiredQueryParameter(request, "cents"))),
-                        request));
-        routes.get("/customers/{id}", request -> askAndRespond(customer(node, request), new Customer.Show()));
-        routes.get(
+
+        // A real shop would show an account and an order to their customer only, and the list to its staff.
+        Routes streams = routes.withPublicAccess();
+        streams.events(
+                "/concerts/{id}/seats",
+                request -> ServerSentEvents.of(concert(node, request).watch(new Concert.Taken())));
+        streams.events(
                 "/customers/{id}/account",
-                request -> WebResponse.json(Json.of(customer(node, request).await(new Customer.Show()))));
-        routes.post(
+                request -> ServerSentEvents.of(customer(node, request).watch(new Customer.Show())));
+        streams.events(
+                "/orders/{id}/status",
+                request -> ServerSentEvents.of(order(node, request).watch(Order.status())));
+        streams.events(
+                "/live/orders",
+                request -> ServerSentEvents.of(orders(node, request).watch(ORDERS_PER_PAGE)));
+        routes.getAsync(
+                "/customers/{id}", request -> json(customer(node, request).ask(new Customer.Show())));
+        routes.getAsync("/orders/{id}", request -> json(order(node, request).ask(Order.status())));
+        routes.getAsync("/orders", request -> json(orders(node, request).page(ORDERS_PER_PAGE)));
+
+        // Every write passes its idempotency key to the entity, so that the page can repeat it after a failure.
+        routes.postAsync(
+                "/customers/{id}/deposit",
+                request -> json(request.once(customer(node, request)).ask(readDeposit(request))));
+        routes.postAsync(
+                "/orders/{id}",
+                request -> json(request.once(order(node, request)).ask(Order.start(readPlan(request)))));
+        routes.postAsync(
+                "/orders/{id}/checkout",
+                request -> acceptedOrRefused(
+                        request.once(order(node, request)).ask(new Order.CheckOut()),
+                        "this order has no seats on hold"));
+        routes.postAsync(
                 "/orders/{id}/cancel",
-                request -> askOnce(order(node, request), Order.undo("you released the seats"), request));
-        routes.post("/orders/{id}", request -> {
-            TreeSet<String> seats = new TreeSet<>(
-                    List.of(requiredQueryParameter(request, "seats").split(",")));
-            return askAndRespond(
-                    order(node, request),
-                    Order.start(new Order.Plan(
-                            requiredQueryParameter(request, "customer"),
-                            requiredQueryParameter(request, "concert"),
-                            seats,
-                            seats.size() * PRICE_CENTS)));
-        });
-        routes.get("/orders/{id}", request -> askAndRespond(order(node, request), Order.status()));
-        routes.post("/orders/{id}/checkout", request -> {
-            WebResponse checkOutResponse = askOnce(order(node, request), new Order.CheckOut(), request);
-            return checkOutResponse.status() == 200 ? awaitEnd(order(node, request)) : checkOutResponse;
-        });
+                request -> acceptedOrRefused(
+                        request.once(order(node, request)).ask(Order.undo("you released the seats")),
+                        "this order is not open"));
+        routes.postAsync(
+                "/rush",
+                request -> json(request.once(rush(node, request)).ask(Rush.run(new Rush.Plan(ORDERS_PER_RUSH)))));
     }
 
-    /** A browser may repeat a request when a connection breaks. The page sends a key, so that the copy does nothing. */
-    private static <E extends Entity<E>> WebResponse askOnce(
-            EntityRef<E> entity, Request<E, ?> request, WebRequest http) {
-        return http.header("Idempotency-Key").isPresent()
-                ? respond(() -> http.once(entity).await(request))
-                : askAndRespond(entity, request);
+    private static Customer.Deposit readDeposit(WebRequest request) {
+        return request.query("cents")
+                .filter(cents -> cents.matches("\\d{1,9}"))
+                .map(cents -> new Customer.Deposit(Long.parseLong(cents)))
+                .orElseThrow(() -> new HttpProblem(400, "a deposit needs a number of cents with 1 to 9 digits"));
     }
 
-    /** In a rush, an order can wait for the payment provider for longer than a request should. */
-    private static WebResponse awaitEnd(EntityRef<Order> order) {
-        try {
-            return askAndRespond(order, Order.end());
-        } catch (AskTimeout stillRunning) {
-            return WebResponse.of(202, "text/plain; charset=utf-8", "The order is being processed.\n");
-        }
+    private static Order.Plan readPlan(WebRequest request) {
+        TreeSet<String> seats =
+                new TreeSet<>(List.of(request.query("seats").orElse("").split(",")));
+        seats.remove("");
+        Order.Plan plan = new Order.Plan(
+                request.query("customer").orElse(""),
+                request.query("concert").orElse(""),
+                seats,
+                seats.size() * Concert.PRICE_CENTS);
+        plan.findProblem().ifPresent(problem -> {
+            throw new HttpProblem(400, problem);
+        });
+        return plan;
     }
 
     /** Returns the orders that a request selects, with the latest change first. */
@@ -180,35 +177,18 @@ public final class TicketShop {
                 .orElse(all);
     }
 
-    /** Places and checks out more orders than the payment provider accepts at once, for a concert of their own. */
-    private static WebResponse startRush(Node node, WebRequest http) {
-        String key =
-                http.header("Idempotency-Key").orElseGet(() -> UUID.randomUUID().toString());
-        String name = "rush-" + Integer.toHexString(key.hashCode());
-        WebResponse deposit =
-                askOnce(node.entity(Customer.class, name), new Customer.Deposit(ORDERS_PER_RUSH * PRICE_CENTS), http);
-        if (deposit.status() != 200) {
-            return deposit;
-        }
-        for (int seat = 1; seat <= ORDERS_PER_RUSH; seat++) {
-            EntityRef<Order> order = node.entity(Order.class, name + "-" + seat);
-            order.tell(Order.start(new Order.Plan(name, name, new TreeSet<>(List.of("R" + seat)), PRICE_CENTS)));
-            order.tell(new Order.CheckOut());
-        }
-        return WebResponse.noContent();
+    /** Muster turns a failure into a problem document, with status 409 for a rejection that has a code. */
+    private static CompletionStage<WebResponse> json(CompletionStage<?> reply) {
+        return reply.thenApply(value -> WebResponse.json(Json.of(value)));
     }
 
-    private static <E extends Entity<E>> WebResponse askAndRespond(EntityRef<E> entity, Request<E, ?> request) {
-        return respond(() -> entity.await(request));
-    }
-
-    /** Returns an entity's reply as text. A rejection becomes HTTP 409 with the entity's reason. */
-    private static WebResponse respond(Supplier<?> reply) {
-        try {
-            return WebResponse.text(reply.get() + "\n");
-        } catch (RequestRejected rejected) {
-            return WebResponse.problem(409, String.valueOf(rejected.getMessage()));
-        }
+    /** A workflow words its own rejections for operators, so the customer gets {@code refusal} instead. */
+    private static CompletionStage<WebResponse> acceptedOrRefused(CompletionStage<?> reply, String refusal) {
+        return reply.thenApply(ignored -> WebResponse.of(202, "text/plain; charset=utf-8", "Accepted.\n"))
+                .exceptionallyCompose(failure -> failure.getCause() instanceof RequestRejected rejected
+                                && rejected.reason() == FailureReason.REJECTED
+                        ? CompletableFuture.completedStage(WebResponse.problem(409, refusal))
+                        : CompletableFuture.failedStage(failure));
     }
 
     private static EntityRef<Concert> concert(Node node, WebRequest request) {
@@ -223,8 +203,9 @@ public final class TicketShop {
         return node.entity(Order.class, request.parameter("id"));
     }
 
-    private static String requiredQueryParameter(WebRequest request, String name) {
-        return request.query(name)
-                .orElseThrow(() -> new IllegalArgumentException("The query parameter [" + name + "] is missing"));
+    /** The id comes from the idempotency key, so that a retry reaches the same rush. */
+    private static EntityRef<Rush> rush(Node node, WebRequest request) {
+        String key = request.header("Idempotency-Key").orElse("");
+        return node.entity(Rush.class, "rush-" + Integer.toHexString(key.hashCode()));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.sharding.EntityKit;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Sent;
+import dev.muster.sharding.WorkflowStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -27,11 +28,13 @@ class OrderTest {
         return sent.get(sent.size() - 1);
     }
 
-    private String state() {
+    private WorkflowStatus status() {
         return Objects.requireNonNull(
-                        order.ask(Order.<Order, Order.Plan>status()).reply())
-                .phase()
-                .toString();
+                order.ask(Order.<Order, Order.Plan>status()).reply());
+    }
+
+    private String state() {
+        return status().phase().toString();
     }
 
     @Test
@@ -47,6 +50,26 @@ class OrderTest {
     }
 
     @Test
+    void an_order_for_a_seat_that_does_not_exist_holds_nothing() {
+        order.ask(Order.start(new Order.Plan("ann", "jazz", new TreeSet<>(List.of("A1", "Z9")), 5000)));
+
+        assertThat(order.sent()).isEmpty();
+        assertThat(state()).isEqualTo("UNDONE");
+        assertThat(status().reason()).isEqualTo("there is no seat Z9");
+    }
+
+    @Test
+    void an_expired_hold_has_a_reason_for_the_customer() {
+        hold();
+
+        order.advance(Duration.ofMinutes(10));
+        last().reply(null);
+
+        assertThat(state()).isEqualTo("UNDONE");
+        assertThat(status().reason()).isEqualTo("the hold has expired");
+    }
+
+    @Test
     void seats_are_free_again_when_nobody_checks_out_for_ten_minutes() {
         hold();
         order.advance(Duration.ofMinutes(10));
@@ -58,7 +81,7 @@ class OrderTest {
     void seats_are_free_again_when_there_is_too_little_money() {
         hold();
         order.ask(new Order.CheckOut());
-        last().fail(new RequestRejected("only 10 cents left"));
+        last().fail(new RequestRejected("your balance is only $0.10"));
 
         assertThat(last().request()).isEqualTo(new Concert.Free("1"));
     }

@@ -6,20 +6,28 @@ import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.InjectedFault;
+import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.WorkflowStatus.Phase;
+import java.net.http.HttpTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the whole shop, with its saga and its consumer, in virtual time. */
 @Tag("extended")
@@ -83,8 +91,9 @@ class TicketShopSimulationTest {
                 (key, concert, cents) -> CompletableFuture.completedFuture("" + transfers.incrementAndGet());
         try (ApplicationKit app = ApplicationKit.of(TicketShop.nodeBuilderWith(counting), 1)) {
             app.entity(Customer.class, "ann").await(new Customer.Deposit(100_000));
-            List<EntityRef<Order>> orders = IntStream.rangeClosed(1, 20)
-                    .mapToObj(seat -> app.entity(Order.class, "A" + seat))
+            List<EntityRef<Order>> orders = Concert.SEATS.stream()
+                    .limit(20)
+                    .map(seat -> app.entity(Order.class, seat))
                     .toList();
             orders.forEach(order -> order.await(Order.start(plan("ann", order.id()))));
 
@@ -97,6 +106,66 @@ class TicketShopSimulationTest {
             assertThat(orders)
                     .allMatch(order ->
                             order.await(Order.<Order, Order.Plan>status()).phase() == Phase.DONE);
+        }
+    }
+
+    @Test
+    void every_order_of_a_rush_is_sold_despite_faults() {
+        Map<InjectedFault, Long> faults = ApplicationKit.explore(10, TicketShop::nodeBuilder, app -> {
+            app.entity(Rush.class, "rush").await(Rush.start(new Rush.Plan(30)));
+
+            app.injectFaults();
+            app.advance(Duration.ofSeconds(30));
+            app.settle();
+
+            assertThat(app.ids(Order.class))
+                    .hasSize(30)
+                    .allMatch(id -> app.entity(Order.class, id)
+                                    .await(Order.<Order, Order.Plan>status())
+                                    .phase()
+                            == Phase.DONE);
+            Customer.Account account = app.entity(Customer.class, "rush").await(new Customer.Show());
+            assertThat(account.cents()).isZero();
+            assertThat(account.tickets()).hasSize(30).doesNotHaveDuplicates();
+        });
+
+        assertThat(faults.get(InjectedFault.CRASH)).isPositive();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void after_an_outage_that_outlasts_the_retries_the_providers_answer_decides(boolean isAccepted) {
+        AtomicBoolean isResponding = new AtomicBoolean();
+        Set<String> keys = new HashSet<>();
+        PaymentProvider provider = (key, concert, cents) -> {
+            keys.add(key);
+            if (!isResponding.get()) {
+                return CompletableFuture.failedFuture(new HttpTimeoutException("request timed out"));
+            }
+            return isAccepted
+                    ? CompletableFuture.completedFuture("receipt")
+                    : CompletableFuture.failedFuture(new RequestRejected("the transfer has expired"));
+        };
+        try (ApplicationKit app = ApplicationKit.of(TicketShop.nodeBuilderWith(provider), 1)) {
+            app.entity(Customer.class, "ann").await(new Customer.Deposit(2500));
+            EntityRef<Order> order = app.entity(Order.class, "1");
+            order.await(Order.start(plan("ann", "A1")));
+            order.await(new Order.CheckOut());
+
+            app.advance(Duration.ofHours(1));
+            isResponding.set(true);
+            app.settle();
+
+            WorkflowStatus status = order.await(Order.status());
+            assertThat(status.phase()).isEqualTo(isAccepted ? Phase.DONE : Phase.UNDONE);
+            assertThat(status.reason()).isEqualTo(isAccepted ? "" : "the payment provider was not available");
+            assertThat(keys).hasSize(1);
+            assertThat(app.state(Customer.class, "ann"))
+                    .isEqualTo(
+                            isAccepted
+                                    ? new Customer.Account(0, List.of("jazz A1"))
+                                    : new Customer.Account(2500, List.of()));
+            assertThat(app.state(Concert.class, "jazz")).isEqualTo(isAccepted ? Map.of("A1", "1") : Map.of());
         }
     }
 

@@ -3,7 +3,6 @@ package dev.muster.samples.tickets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.Node;
-import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -13,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.UUID;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -68,22 +68,39 @@ class TicketShopTest {
         return HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
     }
 
+    private static HttpResponse<String> post(Node node, String path) throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(node.webAddress().resolve(path))
+                .header("Idempotency-Key", UUID.randomUUID().toString())
+                .POST(BodyPublishers.noBody())
+                .build();
+        return HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
+    }
+
+    private static void assertRefused(HttpResponse<String> response, int status, String detail) {
+        assertThat(response.statusCode()).as(response.uri().toString()).isEqualTo(status);
+        assertThat(response.body()).contains("\"detail\":\"" + detail + "\"");
+    }
+
     @Test
-    void the_response_explains_why_an_order_is_rejected(@TempDir Path data) throws Exception {
+    void the_response_explains_why_a_request_is_refused(@TempDir Path data) throws Exception {
+        String names = "the customer and the concert need names of 1 to 100 characters";
         try (Node node = TicketShop.nodeBuilder()
                 .data(data)
                 .web(0, TicketShop::registerRoutes)
                 .start()) {
-            URI checkout = node.webAddress().resolve("/orders/1/checkout");
-            HttpRequest request = HttpRequest.newBuilder(checkout)
-                    .POST(BodyPublishers.noBody())
-                    .build();
-
-            HttpResponse<String> response = HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
-
-            assertThat(response.statusCode()).isEqualTo(409);
-            assertThat(response.body())
-                    .contains("Order [1] is not waiting for a signal at the step [check out]: it has not been started");
+            assertRefused(post(node, "/orders/1?customer=ann&concert=jazz&seats=A1,A7"), 400, "there is no seat A7");
+            assertRefused(
+                    post(node, "/orders/1?customer=ann&concert=jazz&seats="), 400, "an order needs at least one seat");
+            assertRefused(post(node, "/orders/1?customer=&concert=jazz&seats=A1"), 400, names);
+            assertRefused(post(node, "/orders/1?customer=%20&concert=jazz&seats=A1"), 400, names);
+            assertRefused(post(node, "/orders/1?customer=ann&seats=A1&concert=" + "x".repeat(101)), 400, names);
+            assertRefused(post(node, "/orders/1/checkout"), 409, "this order has no seats on hold");
+            assertRefused(post(node, "/orders/1/cancel"), 409, "this order is not open");
+            assertRefused(
+                    post(node, "/customers/ann/deposit?cents=ten"),
+                    400,
+                    "a deposit needs a number of cents with 1 to 9 digits");
+            assertThat(get(node, "/orders/1").body()).contains("\"phase\":\"NEW\"");
         }
     }
 }
