@@ -4,9 +4,9 @@ import { buildModel } from "./model.js";
 import { showPresence } from "./presence.js";
 import { showReplicas } from "./replicas.js";
 import { showSharding } from "./sharding.js";
-import { control, follow, isLauncherLost, latestReadings, launcher, setTourPlaying } from "./sources.js";
+import { control, follow, hasControls, isLauncherLost, keepPolling, latestReadings, launcher } from "./sources.js";
 import { showSplitBrain } from "./split-brain.js";
-import { playTour } from "./tour.js";
+import { playTour, TAKEN_OVER } from "./tour.js";
 import { addVisit, showVisits } from "./visits.js";
 
 const INVITATION = "Kill or cut off a node, and watch Visits and Presence carry on. Or play the tour, which takes about 90 seconds.";
@@ -14,10 +14,11 @@ const WITHOUT_CONTROLS = "A node serves this page. To kill or cut off nodes, ope
 
 let model = null;
 let tour = null;
+let actionFailure = "";
 
 function show() {
-  if (!model) {
-    say("", launcher ? INVITATION : WITHOUT_CONTROLS);
+  if (!model || element("controls").hidden === hasControls()) {
+    say("", hasControls() ? INVITATION : WITHOUT_CONTROLS);
   }
   const built = buildModel(launcher, latestReadings());
   showMembership(built, launcher, takeOver);
@@ -28,26 +29,25 @@ function show() {
   const [tone, text] = isLauncherLost ? ["bad", "The demo has stopped"] : count ? ["good", `Reading ${formatCount(count, "node")}`] : ["doubt", model.nodes.some((node) => node.state === "running") ? "No node replies on its own port" : "No node is running"];
   setAttributes(element("connection"), { class: `pill dot ${tone}` });
   setText("connection", text);
-  element("controls").hidden = !launcher;
+  element("controls").hidden = !hasControls();
   setAttributes(element("heal"), { "aria-disabled": !model.isCut });
+  const startFailure = model.nodes.find((node) => node.failure)?.failure;
+  setText("failure", actionFailure || (startFailure ? `${startFailure}. Add a node to try again.` : ""));
 }
 
 /** Runs an action of the visitor, and shows why it failed until the next one. */
 async function attempt(action) {
-  setText("failure", "");
+  actionFailure = "";
   try {
     await action();
   } catch (failure) {
-    setText("failure", failure.message);
+    actionFailure = failure.message;
   }
 }
 
 /** Runs an action that changes the cluster. It ends the tour, whose next sentence might no longer be true. */
 function takeOver(action) {
-  if (tour) {
-    tour.abort();
-    endTour(INVITATION);
-  }
+  tour?.abort(TAKEN_OVER);
   return attempt(action);
 }
 
@@ -66,19 +66,16 @@ function showProgress({ step, steps, waiting }) {
 
 async function toggleTour() {
   if (tour) {
-    tour.abort();
-    endTour(INVITATION);
-    return;
+    return tour.abort();
   }
   const { signal } = (tour = new AbortController());
-  setTourPlaying(true);
   setText("tour", "Stop the tour");
   try {
-    await playTour(() => model, (panel, sentence) => signal.aborted || say(panel, sentence), (progress) => signal.aborted || showProgress(progress), signal);
+    await keepPolling(() => playTour(() => model, say, showProgress, signal));
     endTour(element("narration").textContent);
   } catch (failure) {
+    endTour(INVITATION);
     if (!signal.aborted) {
-      endTour(INVITATION);
       throw failure;
     }
   }
@@ -86,12 +83,14 @@ async function toggleTour() {
 
 function endTour(sentence) {
   tour = null;
-  setTourPlaying(false);
   element("tour-status").hidden = true;
   setText("tour", "Play the tour");
   say("", sentence);
 }
 
+// A double click is one command, except on a button that counts clicks.
+addEventListener("click", (event) => event.detail > 1 && event.target.matches("button:not(.counts)") && event.stopPropagation(), { capture: true });
+addEventListener("pagehide", () => tour?.abort());
 element("add").addEventListener("click", () => takeOver(() => control("add")));
 element("heal").addEventListener("click", () => model.isCut && takeOver(() => control("heal")));
 element("add-visit").addEventListener("click", () => attempt(addVisit));

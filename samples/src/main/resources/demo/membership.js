@@ -1,5 +1,5 @@
 // The membership panel: the picture of the cluster, and one lane per node with its trends and its controls.
-import { control } from "./sources.js";
+import { control, hasControls } from "./sources.js";
 
 const ACTIONS = [
   { path: "kill", text: "Kill", hint: "Sends SIGKILL", states: ["starting", "running", "paused", "stopping"] },
@@ -65,7 +65,7 @@ function updateLane(lane, node, launcher) {
   }
   setAttributes(status, { class: `status ${node.tone}` });
   setText(status, node.status || "up");
-  lane.lastChild.hidden = !launcher;
+  lane.lastChild.hidden = !hasControls();
   ACTIONS.forEach(({ path, text, states }, index) => {
     const isResume = path === "pause" && node.state === "paused";
     const isPossible = states.includes(node.state) && !(path === "cut" && (node.cutOff || !launcher?.canCut));

@@ -18,7 +18,7 @@ export const listNames = (nodes) => new Intl.ListFormat("en").format(nodes.map((
  */
 export function buildModel(launcher, readings) {
   const processes = launcher?.nodes ?? listMembers(readings);
-  const nodes = processes.filter(isWorthShowing).map((process) => toNode(process, readings));
+  const nodes = processes.map((process) => toNode(process, readings)).filter(isWorthShowing); // Every window assigns the same colors.
   const rank = (node) => 2 * node.hasLease + !node.cutOff;
   const observers = nodes.filter((node) => node.isFresh).sort((a, b) => rank(b) - rank(a));
   for (const node of nodes) {
@@ -64,9 +64,9 @@ function toNode(process, readings) {
   return { ...process, color, hasEnded, isFresh, leaseMillis, hasLease: isFresh && left !== 0, reading: reading ?? lastReadings.get(name) };
 }
 
-function describe({ state, hasEnded, member, observer, isFresh, hasLease }) {
+function describe({ state, failure, hasEnded, member, observer, isFresh, hasLease }) {
   if (hasEnded) {
-    return ["gone", state === "exited" ? "shut down" : state];
+    return ["gone", failure ? "failed to start" : state === "exited" ? "shut down" : state];
   } else if (state === "starting" || state === "stopping") {
     return ["doubt", state];
   }

@@ -1,6 +1,7 @@
 // The presence panel, with each node's own list of who is online.
 // The page joins the room on one node, and moves to another when that node fails.
 import { listen } from "./muster-events.js";
+import { findOtherNode } from "./sources.js";
 import { visitsOwnerOf } from "./visits.js";
 
 const guest = loadOrCreateGuest();
@@ -10,7 +11,7 @@ let room = null;
 export function showPresence({ nodes, observers }) {
   stayInRoom(observers);
   setChildren("views", nodes.map((node) => createView(node, nodes)));
-  const other = observers.find(({ reading }) => reading.state.node !== room?.name);
+  const other = observers.find(({ reading }) => reading.origin !== room?.origin);
   element("another-window").hidden = !other;
   if (other) {
     setAttributes(element("another-window"), { href: other.web || other.reading.origin });
@@ -20,15 +21,22 @@ export function showPresence({ nodes, observers }) {
 
 function stayInRoom(observers) {
   const candidates = observers.filter((node) => node.hasLease === observers[0].hasLease && node.state === "running");
-  if (!candidates.some(({ reading }) => reading.origin === room?.origin)) {
-    room?.leave();
+  if (candidates.length && !candidates.some(({ reading }) => reading.origin === room?.origin)) {
     const node = candidates.find(({ reading }) => reading.origin === location.origin) ?? candidates[0];
-    room = node && joinRoom(node.reading);
+    joinRoom(node.reading.origin);
   }
 }
 
-function joinRoom({ origin, state }) {
-  return { origin, name: state.node, leave: listen(`${origin}/api/room?${new URLSearchParams({ ...guest, tab })}`, {}) };
+function joinRoom(origin) {
+  // A hidden tab does not poll, so only the end of its stream shows that the node has failed.
+  const disconnected = async () => {
+    const other = document.hidden && (await findOtherNode(origin));
+    if (other && room.origin === origin) {
+      joinRoom(other);
+    }
+  };
+  room?.leave();
+  room = { origin, leave: listen(`${origin}/api/room?${new URLSearchParams({ ...guest, tab })}`, { disconnected }) };
 }
 
 function createView(node, nodes) {
@@ -53,7 +61,7 @@ function createView(node, nodes) {
 }
 
 function createName(session) {
-  return session.tab === tab ? withTone(session.colour, createElement("bdi", "you", "You")) : createElement("bdi", "", session.name);
+  return session.tab === tab ? withTone(session.colour, createElement("bdi", "you", `${session.name} (you)`)) : createElement("bdi", "", session.name);
 }
 
 function loadOrCreateGuest() {

@@ -52,7 +52,7 @@ function describeMerge(areDifferent, hasTwoSides, clicks) {
 
 function createCopy({ name, color }, attempt) {
   const createButton = (text, label, pathOf) => {
-    const button = Object.assign(createElement("button", "", text), { ariaLabel: `${label} on ${name}` });
+    const button = Object.assign(createElement("button", text === "+1" ? "counts" : "", text), { ariaLabel: `${label} on ${name}` });
     button.addEventListener("click", () => button.ariaDisabled !== "true" && attempt(() => write(name, pathOf(button))));
     return button;
   };

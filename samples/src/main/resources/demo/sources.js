@@ -5,31 +5,52 @@ const POLL_MILLIS = 250;
 const TIMEOUT_MILLIS = 3000;
 const SILENT_AFTER_MILLIS = 1500;
 
-/** The launcher's list of processes, or null if a node serves this page. */
+/** The launcher's list of processes, or null if there is none or the page has never reached it. */
 export let launcher = null;
 export let isLauncherLost = false;
+/** Only the launcher's own page may use the controls. */
+export const hasControls = () => Boolean(launcher) && launcherUrl.origin === location.origin;
 
 const readings = new Map(); // The latest { origin, at, state, membership, ring } from each origin that is polled.
 
-let isTourPlaying = false;
+let launcherUrl = new URL("/control", location); // A node redirects to the launcher, which outlives it.
+let lastLauncherRequest = 0;
+let lastLauncherReply = 0;
+let backgroundTasks = 0;
 let pendingStops = 0;
 
-/** The tour must see what happens next, even in a hidden tab. */
-export const setTourPlaying = (isPlaying) => (isTourPlaying = isPlaying);
-const isWatched = () => isTourPlaying || !document.hidden;
-const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
+const isWatched = () => backgroundTasks > 0 || !document.hidden;
+export const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 
-async function get(url) {
+/** Runs a task that must see what happens next, even in a hidden tab. */
+export function keepPolling(task) {
+  backgroundTasks++;
+  return task().finally(() => backgroundTasks--);
+}
+
+const get = async (url) => (await request(url)).json();
+
+async function request(url) {
   const response = await fetch(url, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
   if (!response.ok) {
     throw new Error(`HTTP ${response.status}`);
   }
-  return response.status === 204 ? null : response.json();
+  return response;
+}
+
+/** Ignores a reply that a later one has overtaken, because it may predate a control. */
+async function refreshLauncher() {
+  const number = ++lastLauncherRequest;
+  const response = await request(launcherUrl);
+  const view = response.status === 204 ? null : await response.json();
+  if (number > lastLauncherReply) {
+    [launcher, launcherUrl, lastLauncherReply] = [view, new URL(response.url), number];
+  }
 }
 
 /** Sends a command, and throws an error with a message for the visitor if it fails. */
-export async function post(url) {
-  const response = await fetch(url, { method: "POST", signal: AbortSignal.timeout(2 * TIMEOUT_MILLIS) }).catch(() => null);
+export async function post(url, options) {
+  const response = await fetch(url, { ...options, method: "POST", signal: AbortSignal.timeout(2 * TIMEOUT_MILLIS) }).catch(() => null);
   if (!response?.ok) {
     const problem = await response?.json().catch(() => null);
     throw new Error(problem?.detail ?? "There was no reply. The request may or may not have been handled.");
@@ -41,8 +62,8 @@ export async function control(path) {
   const stops = path.startsWith("stop/") ? 1 : 0;
   pendingStops += stops;
   try {
-    await post(`/control/${path}`);
-    launcher = await get("/control").catch(() => launcher);
+    await post(`/control/${path}`, { keepalive: true }); // A page that is closing can still end its tour.
+    await refreshLauncher().catch(() => {});
   } finally {
     pendingStops -= stops;
   }
@@ -67,6 +88,14 @@ function wantedOrigins() {
   return [location.origin, ...members.map((member) => member.web).filter(Boolean)];
 }
 
+/** Returns the origin of another node that replies, if there is one. It needs no timer, which a hidden tab would delay. */
+export async function findOtherNode(failedOrigin) {
+  await refreshLauncher().catch(() => {});
+  const isCutOff = (origin) => launcher?.nodes.some((node) => node.web === origin && node.cutOff);
+  const others = wantedOrigins().filter((origin) => origin !== failedOrigin && !isCutOff(origin));
+  return Promise.any(others.map((origin) => get(`${origin}/api/state`).then(() => origin))).catch(() => null);
+}
+
 async function followNode(origin) {
   readings.set(origin, null);
   while (wantedOrigins().includes(origin)) {
@@ -88,22 +117,27 @@ async function followNode(origin) {
 export function follow(onRound) {
   let isKnown = false;
   (async () => {
-    while (!isKnown || launcher) {
+    while (lastLauncherReply === 0 || launcher) {
       const pause = sleep(2 * POLL_MILLIS);
       if (isWatched()) {
         try {
-          launcher = await get("/control");
-          [isKnown, isLauncherLost] = [true, false];
+          await refreshLauncher();
+          isLauncherLost = false;
         } catch {
-          isLauncherLost = true;
+          isLauncherLost = Boolean(launcher); // Behind a proxy, a node's page may never reach the launcher.
         }
+        isKnown = true;
       }
       await pause;
     }
   })();
+  let rounds = 0;
   setInterval(() => {
-    if (isKnown && isWatched()) {
+    rounds = isKnown && isWatched() ? rounds + 1 : 0;
+    if (rounds > 0) {
       new Set(wantedOrigins()).forEach((origin) => readings.has(origin) || followNode(origin));
+    }
+    if (rounds > 2) { // Until the first polls return, every node would look silent.
       onRound();
     }
   }, POLL_MILLIS);

@@ -10,20 +10,21 @@ const SENTENCES = {
 };
 
 const seen = new Set();
-let latest = "";
-let wasOpen = false;
+let latest = null;
 
 export function showSplitBrain({ nodes, observers, isCut, hasTwoSides }, launcher) {
   const live = nodes.filter((node) => !node.hasEnded && node.state !== "starting" && (observers.length || node.state === "paused"));
   const sides = isCut ? [false, true].map((side) => live.filter((node) => node.cutOff === side)) : [true, false].map((has) => live.filter((node) => holdsLease(node) === has));
   setChildren("sides", sides.filter((side) => side.length).map((side) => describeSide(side, isCut)));
   const isOpen = hasTwoSides || live.some((node) => node.state === "paused");
-  latest = isOpen && !wasOpen ? "" : latest;
-  wasOpen = isOpen;
   observers.forEach(noteDecisions);
-  const waiting = `In this demo, the resolver waits ${launcher?.graceSeconds} s for an unreachable node to return.`;
-  setText("decision-title", latest ? "The resolver’s latest decision" : isOpen ? waiting : "The resolver has nothing to decide.");
-  setText("decision", latest);
+  // During a cut or a pause, a decision about an earlier fault would read as its outcome.
+  const isCurrent = !isOpen || nodes.some((node) => (node.cutOff || node.state === "paused") && latest?.victims.includes(node.run));
+  const decision = (isCurrent && latest?.text) || "";
+  const grace = `${launcher?.graceSeconds} s`;
+  const waiting = `In this demo, the resolver removes a node ${grace} after it becomes unreachable. A return for less than ${grace} does not restart that wait.`;
+  setText("decision-title", decision ? "The resolver’s latest decision" : isOpen ? waiting : "The resolver has nothing to decide.");
+  setText("decision", decision);
 }
 
 /** For a node that it cannot read, as behind a proxy, the page goes by what another node reports. */
@@ -47,7 +48,7 @@ function noteDecisions({ name, reading }) {
     if (!seen.has(key)) {
       seen.add(key);
       const names = listNames(victims.map((run) => styleOf(run.split("#")[0])));
-      latest = SENTENCES[ground]?.(name, names) ?? sentence;
+      latest = { victims, text: SENTENCES[ground]?.(name, names) ?? sentence };
     }
   }
 }

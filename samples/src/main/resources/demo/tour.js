@@ -1,44 +1,59 @@
 // The tour. It presses the same controls as a visitor, and waits for what the nodes report before it says so.
 import { listNames } from "./model.js";
 import { write } from "./replicas.js";
-import { control, launcher } from "./sources.js";
+import { control, launcher, post } from "./sources.js";
 
 const STEP_TIMEOUT_MILLIS = 90000;
 const READING_MILLIS = 5000;
+const CHECK_MILLIS = 300;
 const STEPS_WITH_PARTITION = 11;
 const STEPS_WITHOUT_PARTITION = 6;
-const RESTORE_ATTEMPTS = 3;
+
+/** The reason to abort a tour with, if the cluster is to stay as it is. */
+export const TAKEN_OVER = "taken over";
 
 /**
  * Plays the tour until it ends or `signal` is aborted. `current` returns the latest model, with the panels' results.
- * If a step fails, the tour undoes its faults before it throws. After an abort, the cluster is left to the visitor.
+ * The launcher admits one tour at a time, and restores three healthy nodes when it begins and when it ends.
  */
 export async function playTour(current, narrate, showProgress, signal) {
+  const id = Math.random().toString(36).slice(2);
+  const press = (path) => control(`${path}?tour=${id}`);
+  // If this request is lost, the launcher ends the tour when the renewals stop.
+  const end = () => signal.reason === TAKEN_OVER || press("tour/end").catch(() => {});
+  signal.addEventListener("abort", end); // A page that is closing never reaches the `finally` below.
   const steps = launcher.canCut ? STEPS_WITH_PARTITION : STEPS_WITHOUT_PARTITION;
   let step = 0;
   const showWaiting = (waiting) => showProgress({ step, steps, waiting });
   const say = (panel, sentence) => {
+    signal.throwIfAborted();
     step++;
     showWaiting("");
     narrate(panel, sentence);
   };
   const sleep = async (millis) => {
-    await new Promise((resolve) => setTimeout(resolve, millis));
-    signal.throwIfAborted();
+    for (let left = millis; left > 0; left -= CHECK_MILLIS) {
+      await new Promise((resolve) => setTimeout(resolve, CHECK_MILLIS));
+      signal.throwIfAborted();
+    }
+    await post(`/control/tour/renew?tour=${id}`);
   };
   /** Waits for a condition, and for at least `minMillis`, so that the visitor can read the step. */
   const until = async (goal, condition, minMillis = 0) => {
     const startMillis = Date.now();
     for (;;) {
-      await sleep(300);
+      await sleep(CHECK_MILLIS);
       const millis = Date.now() - startMillis;
-      if (condition(current())) {
+      const failure = current().nodes.find((node) => node.failure)?.failure;
+      if (failure && alive().length < 3 && alive().every((node) => node.state !== "starting")) {
+        throw new Error(`The tour has stopped, because ${failure}. Play it again to retry.`);
+      } else if (condition(current())) {
         if (millis >= minMillis) {
           return showWaiting("");
         }
         showWaiting(`Continues in ${Math.ceil((minMillis - millis) / 1000)} s`);
       } else if (millis > STEP_TIMEOUT_MILLIS) {
-        throw new Error(`The tour has stopped, because it waited too long for ${goal}.`);
+        throw new Error(`The tour has stopped, because it waited too long for ${goal}. Play it again to retry.`);
       } else {
         showWaiting(`Waiting for ${goal} (${Math.floor(millis / 1000)} s)`);
       }
@@ -46,26 +61,23 @@ export async function playTour(current, narrate, showProgress, signal) {
   };
   const find = (name) => current().nodes.find((node) => node.name === name);
   const alive = () => current().nodes.filter((node) => !node.hasEnded);
-  const tools = { current, alive, find, say, sleep, until };
   try {
-    await playSteps(tools);
-  } catch (failure) {
-    signal.throwIfAborted();
-    narrate("", "A step has failed, so the tour restores the network and the nodes.");
-    await restoreAfterFailure(tools);
-    throw failure;
+    await press("tour/begin");
+    await playSteps({ current, alive, find, press, say, sleep, until });
+  } finally {
+    await end();
   }
 }
 
 async function playSteps(tools) {
-  const { current, alive, find, say, until } = tools;
+  const { current, alive, find, press, say, until } = tools;
   const isSettled = ({ orphans, visitsOwner }) => visitsOwner && alive().length >= 3 && alive().every((node) => node.hasLease && !node.status) && orphans === 0;
 
   say("counter", "Simulated visitors keep clicking on all nodes. One counter, Visits, stores each click before it replies.");
-  await restore(tools, current().isCut);
   await until("three healthy nodes", isSettled, READING_MILLIS);
   say("presence", "Each visitor is connected to one node, and so are you. The nodes share their lists, so each of them sees everyone.");
-  await until("three healthy nodes", isSettled, READING_MILLIS);
+  // The resolver would remove a node that is cut off again so soon before the tour has shown the partition.
+  await until("the last fault to pass", (model) => isSettled(model) && !launcher.recentFault, READING_MILLIS);
 
   const near = current().visitsOwner;
   const far = alive().findLast((node) => node.name !== near).name;
@@ -73,9 +85,9 @@ async function playSteps(tools) {
     await playPartition(near, far, tools);
   } else {
     say("presence", `This machine cannot cut the network, so the tour skips the partition. ${far} stops, and its visitors reconnect to the others.`);
-    await control(`stop/${far}`);
+    await press(`stop/${far}`);
     await until(`${far} to stop`, () => !find(far) || find(far).hasEnded, READING_MILLIS);
-    await control("add");
+    await press("add");
   }
   say("sharding", `${far} restarts and joins as a new member. It takes over its share of the shards, and visitors connect to it again.`);
   await until(`${far} to start`, () => find(far)?.hasLease);
@@ -84,23 +96,23 @@ async function playSteps(tools) {
   await playKill(tools);
 }
 
-async function playKill({ current, say, sleep, until }) {
+async function playKill({ current, press, say, sleep, until }) {
   say("counter", "Next, kill -9 ends the node that runs Visits, while the visitors keep clicking.");
   await until("Visits to have an owner", ({ visitsOwner }) => visitsOwner, READING_MILLIS);
   const victim = current().visitsOwner;
-  await control(`kill/${victim}`);
+  await press(`kill/${victim}`);
   const hasMoved = ({ orphans, visitsOwner }) => orphans === 0 && visitsOwner && visitsOwner !== victim;
   await until("Visits to move", hasMoved);
   const { sent } = launcher.visits; // Only a click that the new owner has counted can reveal a loss.
   await until("new clicks to be counted", (model) => hasMoved(model) && launcher.visits.acknowledged > sent);
   const { acknowledged, lost } = launcher.visits;
   say("counter", `Visits moved from ${victim} to ${current().visitsOwner} and lost ${lost || "none"} of ${acknowledged} acknowledged clicks. Now it is your turn.`);
-  await control("add");
+  await press("add");
   await sleep(READING_MILLIS);
 }
 
-async function playPartition(near, far, { alive, find, say, sleep, until }) {
-  await control(`cut/${far}`);
+async function playPartition(near, far, { alive, find, press, say, sleep, until }) {
+  await press(`cut/${far}`);
   say("membership", `${far} is cut off. Its probes go unanswered, the others’ suspicion rises, and its lease runs down.`);
   await until(`the lease of ${far} to run out`, () => !find(far).hasLease, READING_MILLIS);
 
@@ -115,7 +127,7 @@ async function playPartition(near, far, { alive, find, say, sleep, until }) {
     [far, "weather/rain"],
   ];
   for (const [name, path] of writes) {
-    await sleep(400);
+    await sleep(300);
     await write(name, path);
   }
 
@@ -128,35 +140,9 @@ async function playPartition(near, far, { alive, find, say, sleep, until }) {
   await until(`${far} to be removed`, ({ orphans }) => find(far).hasEnded && orphans === 0, READING_MILLIS);
 
   say("presence", `The majority removed ${far}. Its visitors reconnect to ${majority} and repeat their waiting clicks, which count once.`);
-  await control("heal");
+  await press("heal");
   const hasAllWrites = () => has(near, "apple") === wantsApple && has(near, "plum") === wantsPlum && find(near).reading.state.weather === "rain";
   await until("the copies to merge", ({ isMerged }) => isMerged && hasAllWrites(), READING_MILLIS);
   say("replicated-data", `Merged: every click counts, the set has both changes, and the register has the later write.`);
   await until("the copies to merge", hasAllWrites, READING_MILLIS);
-}
-
-/** A control that got no reply may have taken effect, and on a busy machine the repairs can time out too. */
-async function restoreAfterFailure(tools) {
-  for (let attempt = 1; attempt <= RESTORE_ATTEMPTS; attempt++) {
-    await tools.sleep(READING_MILLIS); // Lets the model catch up with the last control.
-    try {
-      return await restore(tools, launcher.canCut);
-    } catch {
-      // The visitor is shown the failure of the step.
-    }
-  }
-}
-
-/** Undoes what the visitor or a failed tour has done, so that there are three healthy nodes. */
-async function restore({ current, alive, until }, mayBeCut) {
-  if (mayBeCut) {
-    await control("heal");
-  }
-  for (const { name } of alive().filter((node) => node.state === "paused")) {
-    await control(`resume/${name}`);
-  }
-  for (let count = current().nodes.filter((node) => !["killed", "stopped", "stopping"].includes(node.state)).length; count < 3; count++) {
-    await control("add");
-    await until("a node to start", () => alive().some((node) => node.state === "running")); // The others need a seed.
-  }
 }

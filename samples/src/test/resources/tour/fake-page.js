@@ -9,18 +9,15 @@ globalThis.setTimeout = (callback, millis) => setImmediate(() => callback((nowMi
 const start = (name) => ({ name, state: "running", hasLease: true });
 let nodes = ["n1", "n2", "n3"].map(start);
 let isStuck = false;
-let lostReplies = 0;
 
 export const launcher = { canCut: canCut === "true" };
 export const listNames = () => "";
 export const write = async () => {};
+export const post = async () => {};
 export const abort = new AbortController();
 
 export async function control(path) {
-  const [action, name] = path.split("/");
-  if (lostReplies > 0 && lostReplies--) {
-    throw new Error("not handled");
-  }
+  const [action, name] = path.split("?")[0].split("/");
   const change = (state) => Object.assign(nodes.find((node) => node.name === name), state);
   ({
     cut: () => change({ cutOff: true }),
@@ -28,13 +25,15 @@ export async function control(path) {
     kill: () => change({ state: "killed", hasEnded: true }),
     heal: () => nodes.forEach((node) => (node.cutOff = false)),
     add: () => (nodes = nodes.map((node) => (node.hasEnded ? start(node.name) : node))),
+    tour: () => (nodes = nodes.map((node) => start(node.name))), // The launcher restores at its beginning and end.
   })[action]();
   if (action === troubleAt) {
     isStuck = true;
-    if (trouble === "abort") {
+    if (trouble === "stop") {
       abort.abort();
+    } else if (trouble === "takeover") {
+      abort.abort("taken over");
     } else if (trouble === "no-reply") {
-      lostReplies = 1;
       throw new Error("no reply");
     }
   }

@@ -128,6 +128,7 @@ class DemoBrowserIT {
     @Test
     void a_control_ends_the_tour_and_a_node_that_is_stopped_beyond_the_cut_hands_over_its_clicks() throws Exception {
         press("Play the tour");
+        assertThat(page.locator("#step")).isVisible();
         press("Cut off n3");
         assertThat(page.locator("#tour")).hasText("Play the tour");
         press("+1 on n3");

@@ -3,21 +3,27 @@ package dev.muster.samples.demo;
 import dev.muster.runtime.web.WebServer;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The demo as {@code ./muster demo} runs it, with partitions that need no root. */
 final class RunningDemo implements AutoCloseable {
+    /** The JVM flags of the nodes that are started next. */
+    final List<String> nodeFlags = new CopyOnWriteArrayList<>(DemoControls.NODE_FLAGS);
+
     final DemoCluster cluster;
+    final DemoControls controls;
     /** Idle until a test starts them. */
     final SimulatedVisitors visitors;
 
     private final WebServer server;
 
     RunningDemo(Path folder) throws Exception {
-        cluster = new DemoCluster(
-                folder, DemoNetwork.open(DemoNetwork.Mode.PROXY), DemoStore.FILE, () -> DemoControls.NODE_FLAGS);
+        cluster = new DemoCluster(folder, DemoNetwork.open(DemoNetwork.Mode.PROXY), DemoStore.FILE, () -> nodeFlags);
         cluster.startInitialNodes();
         visitors = new SimulatedVisitors(cluster);
-        server = ControlServer.start(new DemoControls(cluster, System.out), visitors);
+        controls = new DemoControls(cluster, System.out);
+        server = ControlServer.start(controls, visitors);
     }
 
     URI page() {

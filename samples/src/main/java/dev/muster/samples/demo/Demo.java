@@ -119,10 +119,10 @@ public final class Demo {
     private void onKey(int key) throws IOException, InterruptedException {
         try {
             switch (key) {
-                case 'k' -> controls.kill(findVisitsOwner());
-                case 's' -> controls.addNode();
-                case 'p' -> controls.cutOff(findVisitsOwner());
-                case 'h' -> controls.heal();
+                case 'k' -> controls.tour().takeOver(() -> controls.kill(findVisitsOwner()));
+                case 's' -> controls.tour().takeOver(controls::addNode);
+                case 'p' -> controls.tour().takeOver(() -> controls.cutOff(findVisitsOwner()));
+                case 'h' -> controls.tour().takeOver(controls::heal);
                 default -> {}
             }
         } catch (IllegalStateException e) {

@@ -2,6 +2,7 @@ package dev.muster.samples.demo;
 
 import dev.muster.faults.Attachment;
 import java.io.IOException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ final class DemoCluster implements AutoCloseable {
     /** The node that was last started to form the cluster again, after all others had gone. */
     private @Nullable DemoNodeProcess founder;
 
+    private @Nullable URI launcher;
     private int lastNumber;
     private boolean isClosed;
 
@@ -137,6 +139,12 @@ final class DemoCluster implements AutoCloseable {
         Files.move(temporaryFile, tokenFile(), StandardCopyOption.REPLACE_EXISTING);
     }
 
+    /** Gives present and future nodes the launcher's address, from which their pages read the processes and the cut. */
+    synchronized void announceLauncher(URI address) {
+        launcher = address;
+        liveNodes().forEach(node -> node.notifyLauncherAddress(address));
+    }
+
     DemoNetwork network() {
         return network;
     }
@@ -217,6 +225,9 @@ final class DemoCluster implements AutoCloseable {
         DemoNodeProcess node = new DemoNodeProcess(name, flags, store.environment(), arguments, directory);
         nodes.removeIf(previous -> previous.name().equals(name));
         nodes.add(node);
+        if (launcher != null) {
+            node.notifyLauncherAddress(launcher);
+        }
         node.onExit(() -> reportExitToPeers(node));
         return node;
     }

@@ -3,6 +3,8 @@ package dev.muster.samples.demo;
 import dev.muster.samples.demo.DemoNodeProcess.State;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.URI;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -27,17 +29,32 @@ final class DemoControls {
             "-Dmuster.downing.local.stable-after=" + GRACE_SECONDS + "s",
             "-Dmuster.downing.local.give-up-after=" + 2 * GRACE_SECONDS + "s");
 
+    /** The resolver continues its wait for a node that fails again this soon. Its return takes a moment to detect. */
+    private static final Duration FAULT_MEMORY = Duration.ofSeconds(GRACE_SECONDS + 3);
+
+    private static final int USUAL_NODES = 3;
     private static final Comparator<DemoNodeProcess> BY_NUMBER =
             Comparator.comparingInt(node -> Integer.parseInt(node.name().substring(1)));
 
     private final DemoCluster cluster;
     private final PrintStream out;
+    private final TourLease tour = new TourLease(TourLease.TIMEOUT, this::restore);
+    private volatile long lastRecoveryNanos = System.nanoTime() - FAULT_MEMORY.toNanos();
 
     /** The processes and the bots' clicks, which the page receives as JSON. */
-    record View(List<ProcessView> nodes, int graceSeconds, boolean canCut, VisitLedger.Tally visits) {}
+    record View(
+            List<ProcessView> nodes, int graceSeconds, boolean canCut, boolean recentFault, VisitLedger.Tally visits) {}
 
-    /** One process. Its node id, cluster address and page are empty unless it has come up. */
-    record ProcessView(String name, String state, long pid, String run, String address, String web, boolean cutOff) {}
+    /** One process. Its node id, cluster address and page are empty unless it has come up, and its failure is empty unless it has exited before that. */
+    record ProcessView(
+            String name,
+            String state,
+            long pid,
+            String run,
+            String address,
+            String web,
+            boolean cutOff,
+            String failure) {}
 
     /** Takes control of a cluster whose first nodes are up. */
     DemoControls(DemoCluster cluster, PrintStream out) {
@@ -46,11 +63,20 @@ final class DemoControls {
         cluster.liveNodes().forEach(this::supervise);
     }
 
+    TourLease tour() {
+        return tour;
+    }
+
+    void announceLauncher(URI address) {
+        cluster.announceLauncher(address);
+    }
+
     View view(VisitLedger.Tally visits) {
         return new View(
                 cluster.allNodes().stream().sorted(BY_NUMBER).map(this::toView).toList(),
                 GRACE_SECONDS,
                 cluster.network().unavailableReason().isEmpty(),
+                System.nanoTime() - lastRecoveryNanos < FAULT_MEMORY.toNanos(),
                 visits);
     }
 
@@ -63,7 +89,8 @@ final class DemoControls {
                 info.map(DemoNodeProcess.StartupInfo::id).orElse(""),
                 info.map(DemoNodeProcess.StartupInfo::cluster).orElse(""),
                 info.map(up -> up.page().toString()).orElse(""),
-                cluster.network().isIsolated(node.name()));
+                cluster.network().isIsolated(node.name()),
+                node.state() == State.EXITED ? node.startupFailure() : "");
     }
 
     synchronized void kill(String name) {
@@ -84,6 +111,7 @@ final class DemoControls {
 
     synchronized void resume(String name) throws IOException, InterruptedException {
         find(name, State.PAUSED).pauser().resume();
+        lastRecoveryNanos = System.nanoTime();
         out.println("  resumed " + name);
     }
 
@@ -104,7 +132,10 @@ final class DemoControls {
 
     /** Restores the network, and restarts the nodes that have shut themselves down. */
     synchronized void heal() {
-        cluster.network().heal();
+        if (cluster.network().isPartitioned()) {
+            cluster.network().heal();
+            lastRecoveryNanos = System.nanoTime();
+        }
         out.println("  healed: all nodes can reach each other");
         restartExitedNodes();
     }
@@ -119,6 +150,45 @@ final class DemoControls {
             throw new IllegalStateException("The demo runs at most " + DemoCluster.MAX_NODES + " nodes on one machine");
         }
         start(freeName.isPresent() ? freeName.get() : cluster.allocateNodeName());
+    }
+
+    /** Undoes all faults, so that at least three nodes run and reach each other. */
+    private synchronized void restore() {
+        if (cluster.network().isPartitioned()) {
+            heal();
+        }
+        for (DemoNodeProcess node : nodesIn(State.PAUSED)) {
+            try {
+                resume(node.name());
+            } catch (IOException e) {
+                out.println("  failed to resume " + node.name() + ": " + e.getMessage());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        addMissingNodes();
+    }
+
+    private synchronized void addMissingNodes() {
+        try {
+            for (int count =
+                            nodesIn(State.STARTING, State.RUNNING, State.PAUSED).size();
+                    count < USUAL_NODES;
+                    count++) {
+                addNode();
+            }
+        } catch (IOException | IllegalStateException e) {
+            out.println("  not adding a node yet: " + e.getMessage());
+            for (DemoNodeProcess seed : nodesIn(State.STARTING)) {
+                var unused = seed.startupFuture().thenRunAsync(this::addMissingNodes);
+            }
+        }
+    }
+
+    private List<DemoNodeProcess> nodesIn(State... states) {
+        return cluster.allNodes().stream()
+                .filter(node -> List.of(states).contains(node.state()))
+                .toList();
     }
 
     private void start(String name) throws IOException {

@@ -29,6 +29,8 @@ public final class DemoNode {
      * Starts the line that the parent process writes when another node has exited. That node's {@link NodeId} follows.
      */
     static final String ENDED = "ENDED";
+    /** Starts the line with which the parent process announces the address of its own page. */
+    static final String LAUNCHER = "LAUNCHER";
 
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
@@ -44,14 +46,15 @@ public final class DemoNode {
         NodeOptions options = CommandLineParser.parseOrExit(new NodeOptions(), arguments);
         CountDownLatch stopSignal = new CountDownLatch(1);
         AtomicReference<@Nullable Node> runningNode = new AtomicReference<>();
+        AtomicReference<@Nullable String> launcher = new AtomicReference<>();
         if (options.endsWithParent) {
-            startParentWatcher(runningNode, stopSignal);
+            startParentWatcher(runningNode, launcher, stopSignal);
         }
         AtomicReference<@Nullable DemoPages> servedPages = new AtomicReference<>();
         Node node = configureNode(options, System.getenv())
                 .entity(Counter.class, Counter::new, EntitySettings.defaults().withGroupCommit())
                 .web(options.webPort(System.getenv()), (Node started, Routes routes) -> {
-                    DemoPages pages = new DemoPages(started, options.name);
+                    DemoPages pages = new DemoPages(started, options.name, () -> Optional.ofNullable(launcher.get()));
                     pages.registerRoutes(routes);
                     servedPages.set(pages);
                 })
@@ -95,11 +98,20 @@ public final class DemoNode {
      * Handles the lines that the parent process writes to standard input. When the input closes, the node stops. If it
      * is still starting, or the parent is gone, the process exits within a few seconds in any case.
      */
-    private static void startParentWatcher(AtomicReference<@Nullable Node> runningNode, CountDownLatch stopSignal) {
+    private static void startParentWatcher(
+            AtomicReference<@Nullable Node> runningNode,
+            AtomicReference<@Nullable String> launcher,
+            CountDownLatch stopSignal) {
         Optional<ProcessHandle> parent = ProcessHandle.current().parent();
         Thread watcher = new Thread(
                 () -> {
-                    ChildJvm.readParentLines(line -> markReportedMemberExited(line, runningNode.get()));
+                    ChildJvm.readParentLines(line -> {
+                        if (line.startsWith(LAUNCHER + " ")) {
+                            launcher.set(line.substring(LAUNCHER.length() + 1));
+                        } else {
+                            markReportedMemberExited(line, runningNode.get());
+                        }
+                    });
                     stopSignal.countDown();
                     try {
                         // A node that is cut off needs longer, because it hands over its writes last.

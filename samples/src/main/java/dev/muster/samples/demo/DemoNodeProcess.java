@@ -27,6 +27,7 @@ final class DemoNodeProcess {
     private final ChildJvm jvm;
     private volatile boolean wasStopRequested;
     private volatile boolean wasKilled;
+    private volatile String startupFailure = "";
 
     /** The state of the process, as its parent sees it. */
     enum State {
@@ -108,6 +109,11 @@ final class DemoNodeProcess {
                 : Optional.empty();
     }
 
+    /** Returns why the process exited before the node came up, or an empty string. */
+    String startupFailure() {
+        return startupFailure;
+    }
+
     /** Returns one line about a node that has come up. */
     String describe() {
         StartupInfo info = startupInfo.join();
@@ -132,10 +138,18 @@ final class DemoNodeProcess {
 
     /** Notifies this node that the process of another node has exited. */
     void notifyPeerExited(StartupInfo peer) {
+        sendLine(DemoNode.ENDED + " " + peer.id());
+    }
+
+    void notifyLauncherAddress(URI address) {
+        sendLine(DemoNode.LAUNCHER + " " + address);
+    }
+
+    private void sendLine(String line) {
         try {
-            jvm.sendLine(DemoNode.ENDED + " " + peer.id());
+            jvm.sendLine(line);
         } catch (IOException e) {
-            // This process has exited too, so it does not need the notification.
+            // This process has exited, so it does not need the notification.
         }
     }
 
@@ -178,7 +192,8 @@ final class DemoNodeProcess {
         if (!startupInfo.isDone()) {
             String lastLogLine = LogTail.readLastLines(logFile, 1);
             String detail = lastLogLine.isEmpty() ? "its log is empty" : lastLogLine + " (full log: " + logFile + ")";
-            startupInfo.completeExceptionally(new IllegalStateException(name + " exited during startup: " + detail));
+            startupFailure = name + " exited during startup: " + detail;
+            startupInfo.completeExceptionally(new IllegalStateException(startupFailure));
         }
     }
 }

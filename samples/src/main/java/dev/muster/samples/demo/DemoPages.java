@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
@@ -28,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** The web page of one node and the HTTP API behind it. */
 final class DemoPages implements AutoCloseable {
@@ -67,6 +69,7 @@ final class DemoPages implements AutoCloseable {
 
     private final Node node;
     private final String name;
+    private final Supplier<Optional<String>> launcherAddress;
     private final CounterHandle clicks;
     private final AtomicLong ownClicks = new AtomicLong();
     private final SetHandle<String> fruit;
@@ -85,9 +88,10 @@ final class DemoPages implements AutoCloseable {
         return thread;
     });
 
-    DemoPages(Node node, String name) {
+    DemoPages(Node node, String name, Supplier<Optional<String>> launcherAddress) {
         this.node = node;
         this.name = name;
+        this.launcherAddress = launcherAddress;
         this.clicks = node.counters().get(CLICKS);
         this.fruit = node.sets().get("fruit", Element.strings());
         this.weather = node.registers().get("weather", Element.strings());
@@ -109,7 +113,7 @@ final class DemoPages implements AutoCloseable {
 
     void registerRoutes(Routes routes) {
         registerFiles(routes);
-        routes.get("/control", request -> WebResponse.noContent()); // Only the launcher has controls.
+        routes.get("/control", request -> redirectToLauncher());
         routes.get("/api/state", request -> {
             wasPolled.set(true);
             return WebResponse.json(DemoState.toJson(currentState()));
@@ -143,6 +147,14 @@ final class DemoPages implements AutoCloseable {
         scheduler.shutdownNow();
     }
 
+    /** Only the launcher has the state of the processes and the network. A node that was started by hand has none. */
+    private WebResponse redirectToLauncher() {
+        return launcherAddress
+                .get()
+                .map(address -> WebResponse.of(307, "text/plain", "").with("Location", address + "/control"))
+                .orElseGet(WebResponse::noContent);
+    }
+
     private void tick() {
         visitsOwner.lookUp();
         if (wasPolled.getAndSet(false) && !room.list().isEmpty()) {
@@ -171,10 +183,7 @@ final class DemoPages implements AutoCloseable {
             return WebResponse.json(DemoState.toJson(new DemoState.Total(total)));
         } catch (CompletionException e) {
             if (e.getCause() instanceof EntityException) {
-                return WebResponse.problem(
-                        504,
-                        "No reply from the counter, so the visit may or may not have been counted: "
-                                + e.getCause().getMessage());
+                return WebResponse.problem(504, "Visits has not confirmed the request. Repeat it with the same key.");
             }
             throw e;
         }

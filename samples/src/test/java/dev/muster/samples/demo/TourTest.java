@@ -25,19 +25,22 @@ class TourTest {
 
     @ParameterizedTest
     @CsvSource({
+        "true, cut, stop",
+        "false, kill, stop",
         "true, cut, timeout",
         "true, cut, no-reply",
         "false, stop, no-reply",
         "false, kill, timeout",
         "false, kill, no-reply"
     })
-    void a_step_that_fails_leaves_no_fault_behind(boolean canCut, String control, String trouble) throws IOException {
+    void a_step_that_fails_or_is_stopped_leaves_no_fault_behind(boolean canCut, String control, String trouble)
+            throws IOException {
         assertThat(play(canCut, control, trouble)).isEqualTo("failed running running running");
     }
 
     @Test
     void a_visitor_who_takes_over_finds_the_cluster_as_it_was() throws IOException {
-        assertThat(play(true, "cut", "abort")).isEqualTo("failed running running cut");
+        assertThat(play(true, "cut", "takeover")).isEqualTo("failed running running cut");
     }
 
     private String play(boolean canCut, String control, String trouble) throws IOException {
