@@ -154,7 +154,11 @@ final class CrdtAntiEntropy {
         if (nowNanos - neighbor.nextSummaryNanos < 0) {
             return;
         }
-        if (peerFactor > 1 && neighbor.isPeer && !neighbor.awaitsSummary && !isAwaited() && agreement.isInSync(neighbor)) {
+        if (peerFactor > 1
+                && neighbor.isPeer
+                && !neighbor.awaitsSummary
+                && !isAwaited()
+                && agreement.isInSync(neighbor)) {
             if (!neighbor.equals(peerInTurn)) {
                 return;
             }

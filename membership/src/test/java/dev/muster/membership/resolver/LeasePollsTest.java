@@ -99,7 +99,8 @@ class LeasePollsTest {
     }
 
     private static boolean isPartOfPoll(DowningOutput output) {
-        return output instanceof DowningOutput.Send send && (send.message() instanceof Ballot || send.message() instanceof Poll);
+        return output instanceof DowningOutput.Send send
+                && (send.message() instanceof Ballot || send.message() instanceof Poll);
     }
 
     @Test

@@ -96,8 +96,8 @@ public final class CassandraSchema {
         // With schema metadata on, the driver would read the whole schema again after each statement. With it off, the
         // driver also skips its own wait for agreement.
         return requireOwnTables(session, keyspace)
-                .thenAccept(hasOldColumns -> writes.replaceAll(
-                        cql -> hasOldColumns ? cql.replace("'muster', " + VERSION, "'muster', " + PREVIOUS_VERSION) : cql))
+                .thenAccept(hasOldColumns -> writes.replaceAll(cql ->
+                        hasOldColumns ? cql.replace("'muster', " + VERSION, "'muster', " + PREVIOUS_VERSION) : cql))
                 .thenCompose(checked -> KeyspaceReplication.read(session, keyspace))
                 // Even with IF NOT EXISTS, this statement needs a right on all keyspaces.
                 .thenAccept(

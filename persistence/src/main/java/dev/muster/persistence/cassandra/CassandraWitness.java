@@ -70,8 +70,16 @@ public final class CassandraWitness implements Witness {
                 : session.storeIdentity()
                         .thenCompose(store -> store.version() == CassandraSchema.VERSION
                                 ? completedFuture(true)
-                                : session.execute(ADD_NODE, KeyspaceUpgrade.rowOf(node), node.uid(), Erasure.TIMESTAMP_MICROS + System.currentTimeMillis())
- .thenApply(added -> true).exceptionallyCompose(failure -> PluginFutures.unwrap(failure) instanceof InvalidQueryException ? completedFuture(false) : failedFuture(failure)))
+                                : session.execute(
+                                                ADD_NODE,
+                                                KeyspaceUpgrade.rowOf(node),
+                                                node.uid(),
+                                                Erasure.TIMESTAMP_MICROS + System.currentTimeMillis())
+                                        .thenApply(added -> true)
+                                        .exceptionallyCompose(failure ->
+                                                PluginFutures.unwrap(failure) instanceof InvalidQueryException
+                                                        ? completedFuture(false)
+                                                        : failedFuture(failure)))
                         .thenRun(() -> unlistedNode = null);
     }
 

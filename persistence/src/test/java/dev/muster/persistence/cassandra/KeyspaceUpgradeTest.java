@@ -102,7 +102,10 @@ class KeyspaceUpgradeTest {
 
         append(recovered(), 1);
 
-        assertThat(cql.execute("SELECT version FROM " + keyspace + ".store WHERE name = 'muster'").one().getInt(0)).isEqualTo(2);
+        assertThat(cql.execute("SELECT version FROM " + keyspace + ".store WHERE name = 'muster'")
+                        .one()
+                        .getInt(0))
+                .isEqualTo(2);
         assertThat(upgrade("--apply", "--no-old-nodes")).contains("now has the fast fence");
         append(recovered(), 2);
     }
