@@ -277,8 +277,9 @@ class ApplicationCodeTest {
                     .extracting(Readiness.Fault::check)
                     .doesNotContain("lease");
 
+            // Code that never returns may use up the stop's budget of 50 s.
             assertThat(CompletableFuture.runAsync(node::close, task -> new Thread(task).start()))
-                    .succeedsWithin(PATIENCE);
+                    .succeedsWithin(PATIENCE.plusSeconds(50));
 
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(other.membership().members())
