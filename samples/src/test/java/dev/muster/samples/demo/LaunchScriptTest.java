@@ -36,7 +36,7 @@ class LaunchScriptTest {
         Result result = muster(Map.of(), "ctl", "tables");
 
         assertThat(result.exitCode()).isEqualTo(2);
-        assertThat(result.text()).contains("unknown ctl command 'tables'; use 'schema', 'journal', 'cluster'");
+        assertThat(result.text()).contains("unknown ctl command 'tables'; use 'schema', 'upgrade-keyspace', 'journal'");
     }
 
     @Test
