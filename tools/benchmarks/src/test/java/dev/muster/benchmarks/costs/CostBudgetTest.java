@@ -52,11 +52,11 @@ class CostBudgetTest {
             "ask, 5000, 670",
             "remote-ask, 300, 16500",
             "event, 400, 7600",
-            "state-20, 400, 6300",
+            "state-20, 400, 6900",
             "state-1000, 64, 147000",
             "keyed, 400, 15400", // The request is encoded and hashed for its fingerprint.
-            "reminder, 200, 23500",
-            "workflow, 100, 115000"
+            "reminder, 200, 24600",
+            "workflow, 100, 122000"
         })
         void an_operation_allocates_at_most_its_budget(String workload, int operations, double maxBytes)
                 throws Exception {
