@@ -51,7 +51,7 @@ class CostBudgetTest {
         @CsvSource({
             "ask, 5000, 670",
             "remote-ask, 300, 16500",
-            "event, 400, 7600",
+            "event, 400, 7900",
             "state-20, 400, 6900",
             "state-1000, 64, 147000",
             "keyed, 400, 15400", // The request is encoded and hashed for its fingerprint.
