@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * also declare a {@link dev.muster.testkit.history.History} parameter.
  *
  * <p>Every test fails if two instances of one entity have had effects at the same time. If the application has thrown
- * an exception on a node, the message of a failed test begins with the first one.
+ * an exception on a node, the message of a failed test begins with the first such exception.
  *
  * <p>Without network {@link #faults}, nodes use plain loopback addresses. Otherwise the kit selects the most realistic
  * network mode that is available and supports all declared faults, and prints its choice to standard output. If there

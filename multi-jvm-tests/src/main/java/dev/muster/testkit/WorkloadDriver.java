@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs {@link Cluster#checkWorkload}. Every node has writers and a reader, each on a thread of its own, so a call that
  * waits for a failed node does not stop the others. A writer retries through the other nodes until it has an answer,
- * which leaves exactly one possible count at the end. A reader stays with its node, because a stale read comes from the
- * node that has a fault.
+ * so no write's outcome is unknown and the final count can be checked exactly. A reader never switches nodes, because
+ * it must keep reading from a faulty node to catch that node's stale reads.
  */
 final class WorkloadDriver {
     private static final int WRITERS_PER_NODE = 2;

@@ -128,9 +128,9 @@ final class CrdtAntiEntropy {
     }
 
     /**
-     * Chooses the peer that may get a summary in this tick. Under steady writes, every comparison finds a difference and
-     * starts a repair, and the more so the later the deltas are. A node with many peers therefore compares with only four
-     * per interval, in turn.
+     * Chooses the peer that may get a summary in this tick. Under steady writes, deltas that are still in flight make
+     * replicas differ, so comparisons start needless repairs, which delay the deltas further. A node with many peers
+     * therefore compares with only four of them per interval, in rotation.
      */
     void beginTick(long nowNanos, List<Neighbor> peers) {
         peerInTurn = null;

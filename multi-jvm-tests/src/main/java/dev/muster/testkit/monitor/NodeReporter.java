@@ -19,9 +19,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs in a node's JVM, and pushes the active spans of its entities and the application's first exception to the test.
- * A turn only updates its span, and a thread pushes the changed spans in batches. A kill can therefore lose the latest
- * turns, which may hide an overlap but never invents one. A release with an older Muster reports nothing. Thread safe.
+ * Runs in a node's JVM, and reports to the test the application's first exception and the time span in which each entity
+ * instance was active. The test uses the spans to detect two instances of one entity that overlap. Thread safe.
+ *
+ * <p>A background thread sends the changed spans in batches, so killing the node can lose the latest activity. That may
+ * hide an overlap but never invents one. A release with an older Muster reports nothing.
  */
 public final class NodeReporter {
     private static final long FLUSH_INTERVAL_MILLIS = 250;

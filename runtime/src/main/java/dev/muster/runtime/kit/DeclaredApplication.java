@@ -140,8 +140,8 @@ public final class DeclaredApplication implements SimulatedApplication {
     }
 
     /**
-     * Runs one callback at a time. The simulation nests waits on its only thread, so a callback that waited for a lock
-     * would keep an earlier one from releasing it.
+     * Runs one callback at a time. The simulation has one thread, so a second callback would run inside the first one's
+     * wait. If it then waited for a lock that the first one holds, both would deadlock.
      */
     private void startReadyCallback(SimulatedNode node, Consumer<ReadyNode> callback) {
         node.executor().execute(() -> {
