@@ -45,6 +45,7 @@ import dev.muster.benchmarks.store.SqliteStoreBenchmark;
 import dev.muster.benchmarks.views.ViewBenchmark;
 import dev.muster.benchmarks.watch.WatchBenchmark;
 import dev.muster.benchmarks.workflows.WorkflowBenchmark;
+import dev.muster.benchmarks.workingset.WorkingSetBenchmark;
 import dev.muster.postgresql.PostgresqlServer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -107,6 +108,7 @@ public final class Bench {
                     WebEndpointBenchmark::run),
             new Case("balance", "evenness of shard placement, and the number of shards moved", BalanceBenchmark::run),
             new Case("memory", "heap usage of an idle entity and of a passivated id", MemoryBenchmark::run),
+            new Case("working-set", "a node whose entities need ten times its heap", WorkingSetBenchmark::run),
             new Case("micro", "JMH benchmarks of single operations, such as a route lookup", JmhRunner::run),
             new Case("startup", "time from process launch to the first reply of an entity", StartupBenchmark::run),
             new Case("crdt", "replicated data, compared with Pekko Distributed Data", CrdtBenchmark::run),
