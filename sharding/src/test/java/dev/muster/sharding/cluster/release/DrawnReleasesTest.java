@@ -54,7 +54,7 @@ class DrawnReleasesTest {
                         "remove",
                         "replace",
                         "rename",
-                        "rename without @Wire",
+                        "refused rename without @Wire",
                         "retype",
                         "upcast",
                         "add a choice",
