@@ -64,8 +64,8 @@ public final class EntityMemory implements Extension {
     /** The part of the held bytes that cannot exist, because less of the heap was in use than the estimates said. */
     private final AtomicLong excessBytes = new AtomicLong();
 
+    private final AtomicLong writingBytes = new AtomicLong();
     private final SharedObjects sharedObjects = new SharedObjects();
-    private final WriteThrottle writes;
     private final AtomicLong refusals = new AtomicLong();
     private final AtomicBoolean isEvicting = new AtomicBoolean();
     private volatile long heapBytes;
@@ -108,7 +108,6 @@ public final class EntityMemory implements Extension {
 
     public EntityMemory(long heapBytes) {
         this.heapBytes = heapBytes;
-        this.writes = new WriteThrottle(heapBytes / WRITING_HEAP_DIVISOR);
         this.limit = new EntityLimit(heapBytes, System.nanoTime());
         this.evictionBytes = limit.evictionBytes();
         this.refusalBytes = limit.refusalBytes();
@@ -122,7 +121,6 @@ public final class EntityMemory implements Extension {
     /** Scales the limits down to those of a smaller heap, so that a test can reach them. */
     public synchronized void assumeHeap(long bytes) {
         heapBytes = bytes;
-        writes.setLimit(bytes / WRITING_HEAP_DIVISOR);
         limit = new EntityLimit(bytes, System.nanoTime());
         evictionBytes = limit.evictionBytes();
         refusalBytes = limit.refusalBytes();
@@ -179,7 +177,7 @@ public final class EntityMemory implements Extension {
             }
         }
         startWaitingLoads(FORCED_LOADS_PER_TICK);
-        writes.tick();
+        accounts.forEach(account -> account.writes.tick());
     }
 
     private double readCollectedOccupancy() {
@@ -250,6 +248,8 @@ public final class EntityMemory implements Extension {
         private final boolean isEvictable;
         private final AtomicLong ownBytes = new AtomicLong();
         private final AtomicLong ownLeavingBytes = new AtomicLong();
+        private final WriteThrottle writes =
+                new WriteThrottle(writingBytes, () -> heapBytes / WRITING_HEAP_DIVISOR, accounts::size);
 
         /** A moving average of the estimates. Concurrent updates may be lost. */
         private volatile long expectedBytes = ENTITY_BYTES;

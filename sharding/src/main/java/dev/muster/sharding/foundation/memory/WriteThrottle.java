@@ -4,10 +4,15 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 
 /**
- * Bounds the large writes that a node has in progress. A small request can cause a large write, so admitting requests is
- * not enough. While the limit is exceeded, entities that are not writing yet get no thread. Thread safe.
+ * Bounds the large writes that one entity type has in progress. A small request can cause a large write, so admitting
+ * requests is not enough. While the node's limit is exceeded, the entities that are not writing yet get no thread.
+ *
+ * <p>Each type keeps a small share of the limit, so that a bulk update pauses only the types that take part in it. A
+ * paused type therefore always has writes of its own, whose end resumes it. Thread safe.
  */
 public final class WriteThrottle {
     /** Smaller writes are not counted, so that they do not contend for the counter. */
@@ -16,24 +21,29 @@ public final class WriteThrottle {
     /** These run in any case, so that some requests are served while the store holds up the writes. */
     private static final int PASSES_PER_TICK = 2;
 
-    private final AtomicLong bytes = new AtomicLong();
+    /** The shares of all types together are this fraction of the node's limit. */
+    private static final int SHARES_DIVISOR = 8;
+
+    private final AtomicLong nodeBytes;
+    private final LongSupplier nodeLimitBytes;
+    private final IntSupplier typeCount;
+    private final AtomicLong ownBytes = new AtomicLong();
     private final AtomicInteger passes = new AtomicInteger();
     private final Queue<Runnable> paused = new ConcurrentLinkedQueue<>();
-    private volatile long limitBytes;
 
-    WriteThrottle(long limitBytes) {
-        this.limitBytes = limitBytes;
-    }
-
-    void setLimit(long newBytes) {
-        limitBytes = newBytes;
+    WriteThrottle(AtomicLong nodeBytes, LongSupplier nodeLimitBytes, IntSupplier typeCount) {
+        this.nodeBytes = nodeBytes;
+        this.nodeLimitBytes = nodeLimitBytes;
+        this.typeCount = typeCount;
     }
 
     /** Records that the encoded size of an entity's write has changed. It is 0 without a write. */
     public void onWriteChanged(int before, int after) {
         int change = counted(after) - counted(before);
-        if (change != 0 && bytes.addAndGet(change) <= limitBytes / 2) {
-            resumeAll();
+        if (change != 0) {
+            nodeBytes.addAndGet(change);
+            ownBytes.addAndGet(change);
+            resumeIfHalfEmpty();
         }
     }
 
@@ -43,13 +53,21 @@ public final class WriteThrottle {
 
     /** Returns whether an entity has to {@link #pause} before it runs. */
     public boolean isExceeded() {
-        return bytes.get() > limitBytes && passes.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
+        return exceeds(nodeLimitBytes.getAsLong()) && passes.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
+    }
+
+    private boolean exceeds(long limitBytes) {
+        return nodeBytes.get() > limitBytes && ownBytes.get() > limitBytes / SHARES_DIVISOR / typeCount.getAsInt();
     }
 
     /** Runs an action once there may be room. It must return at once. */
     public void pause(Runnable resume) {
         paused.add(resume);
-        if (bytes.get() <= limitBytes / 2) { // The last write may have ended meanwhile.
+        resumeIfHalfEmpty(); // The last write may have ended meanwhile.
+    }
+
+    private void resumeIfHalfEmpty() {
+        if (!exceeds(nodeLimitBytes.getAsLong() / 2)) {
             resumeAll();
         }
     }
