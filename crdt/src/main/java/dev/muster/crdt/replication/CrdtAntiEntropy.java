@@ -24,14 +24,17 @@ import org.jspecify.annotations.Nullable;
  * write in flight. Only peers compare their data. Other members exchange summaries only until they are in sync about
  * departed replicas.
  *
- * <p>A node with many neighbors sends each its summaries less often, unless data may be missing. It also waits after a
- * change of members, so that changes that come together share one round between all pairs of members.
+ * <p>A node with many neighbors has a budget for its summaries, and gets in sync with all members only when it needs to.
+ * It also waits after a change of members, so that changes that come together share one round.
  *
  * <p>Not thread safe; only the replicator uses it.
  */
 final class CrdtAntiEntropy {
     private static final int MAX_INTERVAL_DOUBLINGS = 2;
     private static final int SALT_BOUND = 1 << 15;
+
+    /** The departed hash of a node that has yet to merge the durable log. It matches no other. */
+    private static final long RESTORING_HASH = 0;
 
     /**
      * The summary interval doubles after this many rounds without a difference, and doubles again after twice as many.
@@ -45,7 +48,7 @@ final class CrdtAntiEntropy {
     private static final int NEIGHBORS_PER_INTERVAL = 8;
 
     private static final int MAX_INTERVAL_FACTOR = 8;
-    private static final int COMPARISONS_PER_INTERVAL = 4;
+    private static final int SUMMARIES_PER_INTERVAL = 4;
 
     private final Keyspace keyspace;
     private final JoinTracker join;
@@ -57,8 +60,11 @@ final class CrdtAntiEntropy {
     private final long summaryIntervalNanos;
     private final Backoff summaryBackoff;
     private final long recheckNanos;
-    /** The peer whose summary is due longest, if the budget allows one in this tick. */
-    private @Nullable Neighbor peerInTurn;
+    /** The neighbor whose summary is due longest, if the budget allows one in this tick. */
+    private @Nullable Neighbor neighborInTurn;
+
+    /** Whether a caller or the durable log waits for all members to be in sync. */
+    private boolean hasWaiter;
 
     /** The budget has a summary left unless this time is more than a summary interval ahead. */
     private long budgetUsedUntilNanos;
@@ -124,25 +130,51 @@ final class CrdtAntiEntropy {
     }
 
     private boolean isAwaited() {
-        return !join.hasJoined() || garbageCollector.settledReplicas() == null || agreement.isFirstMember();
+        return hasWaiter
+                || !join.hasJoined()
+                || garbageCollector.settledReplicas() == null
+                || agreement.isFirstMember();
+    }
+
+    /** Returns whether this node tries to get in sync with every member. */
+    boolean needsAgreement() {
+        return memberFactor == 1 || isAwaited() || garbageCollector.needsAgreement();
     }
 
     /**
-     * Chooses the peer that may get a summary in this tick. Under steady writes, deltas that are still in flight make
-     * replicas differ, so comparisons start needless repairs, which delay the deltas further. A node with many peers
-     * therefore compares with only four of them per interval, in rotation.
+     * Chooses the neighbor that may get a summary in this tick. Under steady writes, deltas that are still in flight make
+     * replicas differ, so comparisons start needless repairs, which delay the deltas further. A node with many neighbors
+     * therefore sends only four summaries per interval, in rotation, and fewer while its deltas are slowed down.
+     *
+     * @param hasWaiter whether a caller or the durable log waits for all members to be in sync
      */
-    void beginTick(long nowNanos, List<Neighbor> peers) {
-        peerInTurn = null;
-        if (peerFactor == 1 || budgetUsedUntilNanos - nowNanos < 0) {
+    void beginTick(long nowNanos, Collection<Neighbor> neighbors, boolean hasWaiter) {
+        if (hasWaiter && !this.hasWaiter) {
+            neighbors.stream()
+                    .filter(neighbor -> memberFactor > 1 && !agreement.isInSync(neighbor))
+                    .forEach(neighbor -> neighbor.scheduleSummaryNow(nowNanos));
+        }
+        this.hasWaiter = hasWaiter;
+        neighborInTurn = null;
+        if (memberFactor == 1 || budgetUsedUntilNanos - nowNanos < 0) {
             budgetUsedUntilNanos = nowNanos;
         }
-        if (peerFactor > 1 && budgetUsedUntilNanos - nowNanos < summaryIntervalNanos) {
-            peerInTurn = peers.stream()
-                    .filter(peer -> !peer.awaitsSummary && nowNanos - peer.nextSummaryNanos >= 0)
-                    .min(Comparator.comparingLong(peer -> peer.nextSummaryNanos - nowNanos))
+        if (memberFactor > 1 && budgetUsedUntilNanos - nowNanos < summaryIntervalNanos) {
+            neighborInTurn = neighbors.stream()
+                    .filter(neighbor -> isDue(nowNanos, neighbor) && !isExempt(neighbor))
+                    .min(Comparator.comparingLong(neighbor -> neighbor.nextSummaryNanos - nowNanos))
                     .orElse(null);
         }
+    }
+
+    private boolean isDue(long nowNanos, Neighbor neighbor) {
+        return nowNanos - neighbor.nextSummaryNanos >= 0
+                && (neighbor.isPeer || neighbor.awaitsSummary || (needsAgreement() && !agreement.isInSync(neighbor)));
+    }
+
+    /** Answers need no budget, and neither does the agreement of a node for which others wait. */
+    private boolean isExempt(Neighbor neighbor) {
+        return memberFactor == 1 || neighbor.awaitsSummary || (isAwaited() && !agreement.isInSync(neighbor));
     }
 
     /**
@@ -151,33 +183,24 @@ final class CrdtAntiEntropy {
      * @param isRestoring whether this node has yet to merge the durable log, in which case its summary matches nothing
      */
     void tick(long nowNanos, Neighbor neighbor, boolean isRestoring, List<AddressedMessage> outgoing) {
-        if (nowNanos - neighbor.nextSummaryNanos < 0) {
+        if (neighbor.equals(neighborInTurn)) {
+            budgetUsedUntilNanos +=
+                    Math.max(summaryIntervalNanos / SUMMARIES_PER_INTERVAL, 2 * neighbor.queue.pace.gapNanos());
+        } else if (!isDue(nowNanos, neighbor) || !isExempt(neighbor)) {
             return;
-        }
-        if (peerFactor > 1
-                && neighbor.isPeer
-                && !neighbor.awaitsSummary
-                && !isAwaited()
-                && agreement.isInSync(neighbor)) {
-            if (!neighbor.equals(peerInTurn)) {
-                return;
-            }
-            budgetUsedUntilNanos += summaryIntervalNanos / COMPARISONS_PER_INTERVAL;
         }
         boolean isInSync = !isRestoring && agreement.isInSync(neighbor);
         if (!isInSync) {
             neighbor.quietRounds = 0;
         }
         scheduleNextSummary(nowNanos, neighbor, !isInSync && (isRestoring || isAwaited()));
-        if (neighbor.isPeer || !isInSync || neighbor.awaitsSummary) {
-            neighbor.awaitsSummary = false;
-            neighbor.summarySalt = random.nextInt(1, SALT_BOUND);
-            neighbor.summaryRound = neighbor.reports.startRound();
-            long hash = neighbor.isPeer && !isRestoring ? hashOf(currentShards(), neighbor.summarySalt) : 0;
-            long departedHash = isRestoring ? 0 : agreement.departedHash();
-            outgoing.add(new AddressedMessage(
-                    neighbor.node, new Summary(neighbor.summarySalt, hash, departedHash, isInSync)));
-        }
+        neighbor.awaitsSummary = false;
+        neighbor.summarySalt = random.nextInt(1, SALT_BOUND);
+        neighbor.summaryRound = neighbor.reports.startRound();
+        long hash = neighbor.isPeer && !isRestoring ? hashOf(currentShards(), neighbor.summarySalt) : 0;
+        long departedHash = isRestoring ? RESTORING_HASH : agreement.departedHash();
+        outgoing.add(
+                new AddressedMessage(neighbor.node, new Summary(neighbor.summarySalt, hash, departedHash, isInSync)));
     }
 
     private void scheduleNextSummary(long nowNanos, Neighbor neighbor, boolean isUrgent) {
@@ -199,7 +222,8 @@ final class CrdtAntiEntropy {
             long nowNanos, Neighbor from, Summary summary, boolean isRestoring, List<AddressedMessage> outgoing) {
         boolean isAgreed = agreement.onHashReported(from, summary.departedHash());
         // The neighbor is waiting for this node's summary, which was lost or has not been sent yet.
-        boolean isSummaryAwaited = isAgreed && !summary.isInSync() && !isRestoring;
+        boolean isNeighborRestoring = summary.departedHash() == RESTORING_HASH && memberFactor > 1;
+        boolean isSummaryAwaited = (isAgreed || isNeighborRestoring) && !summary.isInSync() && !isRestoring;
         if (from.isPeer) {
             compareData(nowNanos, from, summary, isAgreed, outgoing);
         }

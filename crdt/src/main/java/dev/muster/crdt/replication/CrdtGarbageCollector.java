@@ -68,6 +68,9 @@ final class CrdtGarbageCollector {
     /** Whether all members were in sync at the last check, with a stable membership that has not changed since. */
     private boolean areDeparturesFinal;
 
+    /** Whether a member has departed since the departures were last final. */
+    private boolean hasNewDeparture;
+
     /** The departed hash at the time when the settled replicas were last published. */
     private long settledDepartedHash;
 
@@ -91,6 +94,7 @@ final class CrdtGarbageCollector {
     void onMembersChanged(long nowNanos, Set<Long> departedReplicas) {
         nextRunNanos = nowNanos;
         areDeparturesFinal = false;
+        hasNewDeparture |= !departedReplicas.isEmpty();
         isComplete = false;
         claims.clear();
         departedReplicas.forEach(replica -> takeoverAtNanos.put(replica, nowNanos + takeoverDelayNanos));
@@ -119,7 +123,8 @@ final class CrdtGarbageCollector {
             long localHash = agreement.departedHash();
             boolean areAllInSync = !durableWriter.blocksReplicaRetirement(nowNanos) && agreement.areAllInSync(nowNanos);
             areDeparturesFinal = areAllInSync && agreement.isMembershipStable(nowNanos);
-            isComplete = areDeparturesFinal;
+            hasNewDeparture &= !areDeparturesFinal;
+            isComplete = areDeparturesFinal || (!CrdtAntiEntropy.isFewEnough(neighbors.size()) && !needsAgreement());
             if (areDeparturesFinal && (settled == null || settledDepartedHash != localHash)) {
                 publishSettledReplicas(localHash);
             }
@@ -133,6 +138,11 @@ final class CrdtGarbageCollector {
             }
         }
         return writtenShards;
+    }
+
+    /** Returns whether a collection waits for all members to be in sync. After a mere join, most have nothing to do. */
+    boolean needsAgreement() {
+        return settled == null || hasNewDeparture || !unsettledCounters.isEmpty() || agreement.isFirstMember();
     }
 
     boolean isDue(long nowNanos) {

@@ -161,6 +161,11 @@ final class DurableKeyWriter {
         return isLogWriter() && !hasMerged;
     }
 
+    /** Returns whether this node is the writer, and cannot use the log before all members are in sync with it. */
+    boolean awaitsAgreement() {
+        return isLogWriter() && !(state instanceof Writing);
+    }
+
     /**
      * Returns whether departed replicas must not be retired now. That also holds for a writer while the membership is
      * changing, because a stopping node may see all other members disappear.

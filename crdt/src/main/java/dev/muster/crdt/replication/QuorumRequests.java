@@ -163,6 +163,10 @@ final class QuorumRequests {
         waiting.put(requestId, new Flush(nowNanos + retransmitNanos / 2, requestId, deadlineNanos, level, written));
     }
 
+    boolean hasFlush() {
+        return !waiting.isEmpty() && waiting.values().stream().anyMatch(Flush.class::isInstance);
+    }
+
     void addRead(long nowNanos, long requestId, Level level, long deadlineNanos, int shard) {
         waiting.put(requestId, new Read(nowNanos, requestId, deadlineNanos, level, shard));
     }

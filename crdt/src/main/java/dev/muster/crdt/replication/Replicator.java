@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,7 +43,7 @@ import java.util.stream.IntStream;
 public final class Replicator {
     private final NodeId self;
     private final Keyspace keyspace;
-    private final long bufferBytes;
+    private final CrdtSettings settings;
     private final long retransmitNanos;
     private final ReplicationLimits limits;
     private final JoinTracker join;
@@ -85,7 +86,7 @@ public final class Replicator {
         this.self = self;
         this.keyspace = keyspace;
         this.limits = limits;
-        this.bufferBytes = settings.bufferBytes();
+        this.settings = settings;
         this.retransmitNanos = settings.retransmitAfter().toNanos();
         this.join = new JoinTracker(keyspace);
         this.agreement = new MemberAgreement(self, keyspace, neighbors, join, interval.toNanos());
@@ -129,7 +130,12 @@ public final class Replicator {
                         added -> new Neighbor(
                                 added,
                                 nowNanos,
-                                new SendQueue(keyspace, limits, retransmitNanos, durableWriter::isDurable),
+                                new SendQueue(
+                                        keyspace,
+                                        limits,
+                                        retransmitNanos,
+                                        durableWriter::isDurable,
+                                        new DeltaPace(settings, nowNanos)),
                                 new ContextReports(keyspace)));
             }
         }
@@ -200,10 +206,11 @@ public final class Replicator {
         }
         boolean isCollectionDue = garbageCollector.isDue(nowNanos);
         garbageCollector.tick(nowNanos, neighbors.values()).forEach(this::onLocalWrite);
-        antiEntropy.beginTick(nowNanos, peers);
+        antiEntropy.beginTick(
+                nowNanos, neighbors.values(), durableWriter.awaitsAgreement() || sessionCatchUps.isWaiting());
         for (Neighbor neighbor : neighbors.values()) {
             neighbor.queue.checkTimeout(nowNanos);
-            send(neighbor, neighbor.queue.takeBatches(nowNanos), outgoing);
+            sendDueBatches(nowNanos, neighbor, outgoing);
             antiEntropy.tick(nowNanos, neighbor, durableWriter.isRestoring(), outgoing);
         }
         if (isCollectionDue) {
@@ -240,7 +247,9 @@ public final class Replicator {
         transfers.reportWaits(waits);
         quorumRequests.reportWaits(neighbors.values(), waits);
         durableWriter.reportWaits(waits);
-        agreement.reportWaits(waits);
+        if (antiEntropy.needsAgreement()) {
+            agreement.reportWaits(waits);
+        }
     }
 
     /** Returns the warnings about slow waits and lost data that have arisen since the previous call. */
@@ -418,7 +427,8 @@ public final class Replicator {
         List<AddressedMessage> outgoing = new ArrayList<>();
         neighbors
                 .values()
-                .forEach(neighbor -> send(neighbor, neighbor.queue.takeBatches(nowNanos, bufferBytes), outgoing));
+                .forEach(neighbor ->
+                        send(neighbor, neighbor.queue.takeBatches(nowNanos, settings.bufferBytes()), outgoing));
         return outgoing;
     }
 
@@ -464,8 +474,32 @@ public final class Replicator {
         } else {
             onRepairMessage(nowNanos, neighbor, message, outgoing);
         }
-        send(neighbor, neighbor.queue.takeBatches(nowNanos), outgoing);
+        sendDueBatches(nowNanos, neighbor, outgoing);
+        if (!CrdtAntiEntropy.isFewEnough(neighbors.size())) {
+            peers.forEach(peer -> sendDueBatches(nowNanos, peer, outgoing));
+        }
         return outgoing;
+    }
+
+    /** Returns the time until a tick would send changes that a {@link DeltaPace} holds back, if there are any. */
+    public OptionalLong nanosUntilHeldChanges(long nowNanos) {
+        return peers.stream()
+                .mapToLong(peer -> heldNanos(nowNanos, peer))
+                .filter(nanos -> nanos > 0)
+                .min();
+    }
+
+    /** Only a node with many neighbors paces its changes, and not while a caller or its shutdown waits for them. */
+    private long heldNanos(long nowNanos, Neighbor neighbor) {
+        return CrdtAntiEntropy.isFewEnough(neighbors.size()) || isStopping || quorumRequests.hasFlush()
+                ? 0
+                : neighbor.queue.heldNanos(nowNanos);
+    }
+
+    private void sendDueBatches(long nowNanos, Neighbor to, List<AddressedMessage> outgoing) {
+        if (heldNanos(nowNanos, to) == 0) {
+            send(to, to.queue.takeBatches(nowNanos), outgoing);
+        }
     }
 
     private void onRepairMessage(

@@ -47,7 +47,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The actor ticks once per flush interval while it has work. After two digest intervals without any, it rests and
  * ticks only often enough for summaries and garbage collection. A local write, a request, a membership event or any
- * message other than a routine summary ends the rest at once. With many members, only data and requests do.
+ * message other than a routine summary ends the rest at once. With many members, only requests do: data is relayed as it
+ * arrives or when its {@link DeltaPace} allows, and a local write keeps the actor awake for a few flush intervals.
  */
 public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Command> implements LogTask.Handler {
     /** The actor's name under the system guardian. */
@@ -63,6 +64,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
 
     /** Longer than the garbage collector waits for a stable membership. */
     private static final int DIGEST_INTERVALS_BEFORE_REST = 2;
+
+    private static final int FLUSH_INTERVALS_BEFORE_REST = 3;
 
     /** A summary's random delay is as long as one such tick. */
     private static final int RESTING_TICKS_PER_DIGEST_INTERVAL = 4;
@@ -82,8 +85,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     private final CrdtSettings settings;
 
     private KnownMembers knownMembers = KnownMembers.EMPTY;
-    private long lastWorkNanos = System.nanoTime();
-    private long lastTickEndNanos = lastWorkNanos;
+    private long lastTickEndNanos = System.nanoTime();
+    private long awakeUntilNanos = lastTickEndNanos;
     private boolean isResting;
     private boolean isClosing;
     private boolean isDowned;
@@ -173,7 +176,8 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private enum Tick implements Command {
-        INSTANCE
+        INSTANCE,
+        HELD_CHANGES_DUE
     }
 
     private ReplicatorActor(
@@ -198,6 +202,7 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         this.promises =
                 new PendingPromises(threads.newElasticPool(threads.named("muster-crdt-answers"), MAX_CALLBACK_THREADS));
         this.replicator = new Replicator(self, store, settings, new SplittableRandom(self.uid()));
+        recordWork();
     }
 
     /**
@@ -290,13 +295,16 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private void onLocalWrite(int shard) {
-        recordWork();
+        if (hasManyMembers()) {
+            stayAwake(settings.flushInterval().multipliedBy(FLUSH_INTERVALS_BEFORE_REST));
+        } else {
+            recordWork();
+        }
         replicator.onLocalWrite(shard);
     }
 
     private void restIfQuiet() {
-        if (System.nanoTime() - lastWorkNanos
-                < DIGEST_INTERVALS_BEFORE_REST * settings.digestInterval().toNanos()) {
+        if (System.nanoTime() - awakeUntilNanos < 0) {
             return;
         }
         ActorRef<Command> actor = getContext().getSelf();
@@ -309,7 +317,12 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private void recordWork() {
-        lastWorkNanos = System.nanoTime();
+        stayAwake(settings.digestInterval().multipliedBy(DIGEST_INTERVALS_BEFORE_REST));
+    }
+
+    private void stayAwake(Duration duration) {
+        long nowNanos = System.nanoTime();
+        awakeUntilNanos = nowNanos + Math.max(duration.toNanos(), awakeUntilNanos - nowNanos);
         store.setWakeUp(null);
         if (isResting) {
             isResting = false;
@@ -323,11 +336,17 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
     }
 
     private void recordWorkUnlessRoutine(ReplicationMessage message) {
-        boolean isComparison = message instanceof ReplicationMessage.Summary
+        boolean isRoutine = message instanceof ReplicationMessage.Deltas
+                || message instanceof ReplicationMessage.Ack
+                || message instanceof ReplicationMessage.Summary
+                || message instanceof ReplicationMessage.ShardHashes
+                || message instanceof ReplicationMessage.FetchMissing
+                || message instanceof ReplicationMessage.DigestQuery
+                || message instanceof ReplicationMessage.DigestReply
                 || message instanceof ReplicationMessage.BatchQuery
                 || message instanceof ReplicationMessage.BatchReply;
         if (!(message instanceof ReplicationMessage.Summary summary && summary.isInSync())
-                && !(isComparison && hasManyMembers())) {
+                && !(isRoutine && hasManyMembers())) {
             recordWork();
         }
     }
@@ -421,8 +440,12 @@ public final class ReplicatorActor extends AbstractBehavior<ReplicatorActor.Comm
         replicator.drainTakeResults(System.nanoTime()).forEach(result -> promises.onTakeFinished(result, actor::tell));
         replicator.drainOutcomes(System.nanoTime()).forEach(promises::onRequestFinished);
         replicator.nextLogTask(System.nanoTime()).ifPresent(task -> task.dispatchTo(this));
-        if (!promises.isEmpty() || stats.bufferedBytes > 0) {
+        if (!promises.isEmpty() || (stats.bufferedBytes > 0 && !hasManyMembers())) {
             recordWork();
+        } else if (isResting) {
+            replicator
+                    .nanosUntilHeldChanges(System.nanoTime())
+                    .ifPresent(nanos -> timers.startSingleTimer(Tick.HELD_CHANGES_DUE, Duration.ofNanos(nanos)));
         }
         return this;
     }

@@ -50,7 +50,9 @@ final class SendQueue {
             CausalContext context,
             @Nullable ShardTransfer transfer) {}
 
-    private record Batch(List<Part> parts, long bytes) {}
+    private record Batch(List<Part> parts, long bytes, long sentNanos) {}
+
+    final DeltaPace pace;
 
     private final Keyspace keyspace;
     private final ReplicationLimits limits;
@@ -75,7 +77,13 @@ final class SendQueue {
     /** The number of consecutive acknowledgment timeouts. */
     private int missedAcks;
 
-    SendQueue(Keyspace keyspace, ReplicationLimits limits, long retransmitNanos, Predicate<Key> isDurable) {
+    SendQueue(
+            Keyspace keyspace,
+            ReplicationLimits limits,
+            long retransmitNanos,
+            Predicate<Key> isDurable,
+            DeltaPace pace) {
+        this.pace = pace;
         this.isDurable = isDurable;
         this.keyspace = keyspace;
         this.limits = limits;
@@ -99,6 +107,7 @@ final class SendQueue {
     void addFetched(int shard, CausalContext dots) {
         fetchedShards.add(shard);
         addUnlessInFlight(shard, dots);
+        pace.release();
     }
 
     /**
@@ -220,6 +229,7 @@ final class SendQueue {
         }
         if (batch != null) {
             batch.parts.forEach(this::onDelivered);
+            pace.onRoundTrip(nowNanos - batch.sentNanos);
             retransmitAtNanos = isOldest ? nowNanos + retransmitBackoff.delayNanos(missedAcks + 1) : retransmitAtNanos;
         }
         assert isWindowConsistent() : describeWindow();
@@ -234,6 +244,12 @@ final class SendQueue {
                 transfers.remove(part.shard, part.transfer);
             }
         }
+    }
+
+    /** Returns for how long the {@link DeltaPace} holds back the pending changes. It holds back no repair. */
+    long heldNanos(long nowNanos) {
+        boolean isRepairing = !transfers.isEmpty() || !shardsToSweep.isEmpty();
+        return isRepairing || pendingByShard.isEmpty() ? 0 : pace.waitNanos(nowNanos);
     }
 
     /** Returns the batches that the window has room for. */
@@ -259,10 +275,13 @@ final class SendQueue {
             if (inFlight.isEmpty()) {
                 retransmitAtNanos = nowNanos + retransmitBackoff.delayNanos(missedAcks + 1);
             }
-            inFlight.put(++lastBatchId, new Batch(builder.parts, builder.bytes));
+            inFlight.put(++lastBatchId, new Batch(builder.parts, builder.bytes, nowNanos));
             inFlightBytes += builder.bytes;
             builder.deltas.sort(Comparator.comparingInt(ShardDelta::shard));
             batches.add(new Deltas(lastBatchId, builder.deltas));
+        }
+        if (!batches.isEmpty() && !hasWork()) { // A backlog continues as soon as the window has room.
+            pace.onSent(nowNanos);
         }
         assert isWindowConsistent() : describeWindow();
         return batches;

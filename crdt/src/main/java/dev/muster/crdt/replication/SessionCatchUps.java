@@ -73,6 +73,10 @@ final class SessionCatchUps {
         }
     }
 
+    boolean isWaiting() {
+        return !waiting.isEmpty();
+    }
+
     void tick(long nowNanos, Collection<Neighbor> neighbors, List<AddressedMessage> outgoing) {
         List<WaitingSession> remaining = new ArrayList<>();
         Map<Integer, CausalContext> missing = new TreeMap<>();

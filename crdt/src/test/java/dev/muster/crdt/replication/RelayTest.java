@@ -72,20 +72,9 @@ class RelayTest {
         start(24);
         cluster.runFor(10 * SECOND);
         cluster.faults(LinkFaults.quiet().withDelay(Delay.between(100 * MILLI, 400 * MILLI)));
-        List<ReplicationMessage> sent = new ArrayList<>();
-        cluster.sending = (from, message) -> {
-            if (from.equals(cluster.node(12)) && message instanceof ReplicationMessage.Summary) {
-                sent.add(message);
-            }
-            return message;
-        };
+        List<ReplicationMessage> sent = recordSent(cluster.node(12), ReplicationMessage.Summary.class);
 
-        for (int number = 0; number < 200; number++) {
-            CrdtStore store = cluster.node(number % 24).store;
-            byte[] element = DurableSchedule.element(number);
-            store.write(SET.shard(), shard -> AWSet.in(shard, SET).added(store.replica(), element));
-            cluster.runFor(50 * MILLI);
-        }
+        writeSteadily(0, 200);
 
         assertThat(sent).hasSizeBetween(10, 45);
         cluster.runFor(2 * SECOND);
@@ -97,14 +86,7 @@ class RelayTest {
     void joins_in_quick_succession_share_one_round_of_summaries() {
         start(NODES);
         cluster.runFor(10 * SimulatedCluster.SECOND);
-        SimulatedCluster.Node member = cluster.node(NODES / 2);
-        List<ReplicationMessage> sent = new ArrayList<>();
-        cluster.sending = (from, message) -> {
-            if (from.equals(member) && message instanceof ReplicationMessage.Summary) {
-                sent.add(message);
-            }
-            return message;
-        };
+        List<ReplicationMessage> sent = recordSent(cluster.node(NODES / 2), ReplicationMessage.Summary.class);
 
         for (int joiner = NODES; joiner < NODES + 8; joiner++) {
             cluster.start(joiner);
@@ -113,6 +95,88 @@ class RelayTest {
         cluster.runFor(6 * SimulatedCluster.SECOND);
 
         assertThat(sent.size()).isLessThan(4 * NODES); // A round for each join would be over twice as many.
+    }
+
+    @Test
+    void a_join_costs_a_member_a_constant_number_of_summaries() {
+        start(100);
+        cluster.runFor(30 * SECOND);
+        List<ReplicationMessage> sent = recordSent(cluster.node(50), ReplicationMessage.Summary.class);
+
+        cluster.start(100);
+        cluster.runFor(20 * SECOND);
+
+        assertThat(sent).hasSizeLessThan(80); // Its eight peers get about 50 of them in any case.
+    }
+
+    @Test
+    void a_member_sends_fewer_batches_while_they_wait_in_queues() {
+        start(NODES);
+        List<ReplicationMessage> sent = recordSent(cluster.node(12), ReplicationMessage.Deltas.class);
+        writeSteadily(0, 200);
+        int whileFast = sent.size();
+
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, 60 * MILLI)));
+        writeSteadily(200, 300);
+        sent.clear();
+        writeSteadily(300, 500);
+        int whileSlow = sent.size();
+        cluster.runFor(2 * SECOND);
+
+        assertThat(whileSlow).isLessThan(whileFast / 3);
+        assertThat(cluster.all())
+                .allMatch(node -> DurableSchedule.set(node, SET).size() == 500);
+    }
+
+    @Test
+    void a_distant_member_gets_as_many_batches_as_a_near_one() {
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(40 * MILLI, 40 * MILLI + 1)));
+        cluster.startTogether(NODES);
+        cluster.runFor(4 * SECOND);
+        List<ReplicationMessage> sent = recordSent(cluster.node(12), ReplicationMessage.Deltas.class);
+
+        for (int number = 0; number < 100; number++) {
+            CrdtStore store = cluster.node(12).store;
+            byte[] element = DurableSchedule.element(number);
+            store.write(SET.shard(), shard -> AWSet.in(shard, SET).added(store.replica(), element));
+            cluster.runFor(50 * MILLI);
+        }
+
+        assertThat(sent).hasSizeGreaterThan(6 * 100);
+    }
+
+    @Test
+    void a_joiner_that_becomes_the_writer_of_the_durable_keys_stores_them() {
+        cluster.capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of("*")));
+        start(NODES);
+        cluster.runFor(20 * SECOND);
+
+        cluster.start(-1);
+        cluster.runFor(5 * SECOND);
+        cluster.node(7).store.counterSlot(COUNTER).add(1);
+
+        assertThat(flush(cluster.node(7), Level.STORED).reached()).isEqualTo(1);
+    }
+
+    private List<ReplicationMessage> recordSent(SimulatedCluster.Node member, Class<?> kind) {
+        List<ReplicationMessage> sent = new ArrayList<>();
+        cluster.sending = (from, message) -> {
+            if (from.equals(member) && kind.isInstance(message)) {
+                sent.add(message);
+            }
+            return message;
+        };
+        return sent;
+    }
+
+    /** Adds one element every 50 ms, through each member in turn. */
+    private void writeSteadily(int fromNumber, int toNumber) {
+        for (int number = fromNumber; number < toNumber; number++) {
+            CrdtStore store = cluster.node(number % cluster.all().size()).store;
+            byte[] element = DurableSchedule.element(number);
+            store.write(SET.shard(), shard -> AWSet.in(shard, SET).added(store.replica(), element));
+            cluster.runFor(50 * MILLI);
+        }
     }
 
     @Test
