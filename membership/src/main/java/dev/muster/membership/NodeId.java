@@ -21,6 +21,7 @@ public record NodeId(String host, int port, long uid) implements Comparable<Node
      */
     public NodeId {
         requireValidAddress(host, port);
+        host = host.intern(); // Members are compared all the time, and often share a host.
     }
 
     static void requireValidAddress(String host, int port) {
@@ -45,7 +46,7 @@ public record NodeId(String host, int port, long uid) implements Comparable<Node
     /** Compares by host, then by port, then by uid. This total order is the same on every node. */
     @Override
     public int compareTo(NodeId other) {
-        int byHost = host.compareTo(other.host);
+        int byHost = host.equals(other.host) ? 0 : host.compareTo(other.host);
         int byPort = byHost == 0 ? Integer.compare(port, other.port) : byHost;
         return byPort == 0 ? Long.compare(uid, other.uid) : byPort;
     }

@@ -34,6 +34,8 @@ final class AdmissionCheck {
     private static final long QUERY_INTERVAL_NANOS = Duration.ofMillis(200).toNanos();
 
     private static final int QUERIES_PER_INTERVAL = 4;
+    private static final int MAX_UNANSWERED_QUERIES = 8;
+    private static final long ANSWER_TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final NodeId self;
     private final FormationView view;
@@ -82,10 +84,16 @@ final class AdmissionCheck {
         }
         admittingClusterId = 0; // Another node can take the address while this one waits.
         lastQueryNanos.keySet().retainAll(liveMembers);
-        // Every member is asked at once, but repetitions share a budget.
+        // Repetitions share a budget. Each first query opens connections, so only a few are unanswered at a time.
         long intervalNanos = QUERY_INTERVAL_NANOS * (1 + (members.size() - 1) / QUERIES_PER_INTERVAL);
+        long firstQueries = MAX_UNANSWERED_QUERIES
+                - lastQueryNanos.entrySet().stream()
+                        .filter(query -> !memberCounts.containsKey(query.getKey())
+                                && nowNanos - query.getValue() < ANSWER_TIMEOUT_NANOS)
+                        .count();
         for (NodeId member : members) {
-            if (nowNanos - lastQueryNanos.getOrDefault(member, nowNanos - intervalNanos) >= intervalNanos) {
+            Long lastNanos = lastQueryNanos.get(member);
+            if (lastNanos == null ? firstQueries-- > 0 : nowNanos - lastNanos >= intervalNanos) {
                 lastQueryNanos.put(member, nowNanos);
                 for (NodeId exited : exitedPredecessors) {
                     outputs.add(new FormationOutput.Send(member, new FormationMessage.ExitProof(clusterId, exited)));

@@ -132,7 +132,7 @@ public final class FormationProtocol {
      * member.
      */
     public List<FormationOutput> onLeaseStatus(long nowNanos, boolean hasLease) {
-        stateReporter.setHasLease(hasLease);
+        stateReporter.setHasLease(nowNanos, hasLease);
         return advance(nowNanos, new ArrayList<>());
     }
 

@@ -1,6 +1,7 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -12,12 +13,16 @@ import org.jspecify.annotations.Nullable;
  * sentence that starts with "This node".
  */
 final class FormationStateReporter {
+    private static final int MIN_PEERS_TO_HIDE_LAPSES = 8;
+    private static final long MAX_HIDDEN_LAPSE_NANOS = Duration.ofSeconds(5).toNanos();
+
     private final CandidacyPolicy candidacyPolicy;
     private final FormationView view;
     private final FormationCandidate candidate;
     private final FormationVoter voter;
     private final AdmissionCheck admissionCheck;
     private AdvertisedState.LeaseStatus lease = AdvertisedState.LeaseStatus.UNKNOWN;
+    private long leaseSeenNanos;
     private @Nullable AdvertisedState lastAdvertised;
     private String statusText = "";
     private String outReason = "";
@@ -35,8 +40,16 @@ final class FormationStateReporter {
         this.voter = voter;
     }
 
-    void setHasLease(boolean hasLease) {
-        lease = hasLease ? AdvertisedState.LeaseStatus.VALID : AdvertisedState.LeaseStatus.NONE;
+    /** Every member handles each change, so a large cluster does not hear of brief lapses, which overload causes in all. */
+    void setHasLease(long nowNanos, boolean hasLease) {
+        if (hasLease) {
+            lease = AdvertisedState.LeaseStatus.VALID;
+            leaseSeenNanos = nowNanos;
+        } else if (lease != AdvertisedState.LeaseStatus.VALID
+                || view.peers().size() < MIN_PEERS_TO_HIDE_LAPSES
+                || nowNanos - leaseSeenNanos >= MAX_HIDDEN_LAPSE_NANOS) {
+            lease = AdvertisedState.LeaseStatus.NONE;
+        }
     }
 
     void setOutReason(String reason) {

@@ -1,6 +1,7 @@
 package dev.muster.membership.pekko;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -75,6 +76,9 @@ public final class ClusterPacer extends AbstractActorWithTimers {
     /** The addresses of current and former members. */
     private final Set<Address> memberAddresses = new HashSet<>();
 
+    /** The members that can answer, if this node was the center of the star at the last tick. */
+    private List<Address> starMembers = List.of();
+
     private long restNanos;
     private boolean isDaemonBusy;
 
@@ -139,6 +143,7 @@ public final class ClusterPacer extends AbstractActorWithTimers {
 
     private void onClusterEvent(Object event) {
         ClusterInternals.seenBy(event).ifPresentOrElse(star::onSeenChanged, star::onNewVersion);
+        sendGossipTo(star.takeNextRecipients(starMembers));
         wake();
     }
 
@@ -154,6 +159,7 @@ public final class ClusterPacer extends AbstractActorWithTimers {
         if (cluster.isTerminated() || (System.nanoTime() - restNanos >= 0 && isSettled())) {
             getTimers().cancel(Signal.GOSSIP);
             getTimers().cancel(Signal.HEARTBEAT);
+            starMembers = List.of();
             return;
         }
         if (isDaemonBusy) {
@@ -170,8 +176,9 @@ public final class ClusterPacer extends AbstractActorWithTimers {
         }
         tell(daemon, InternalClusterAction.ReapUnreachableTick$.MODULE$);
         tell(daemon, InternalClusterAction.LeaderActionsTick$.MODULE$);
-        if (canGossipThroughLeader(state)) {
-            gossipThroughLeader(state.getLeader(), conditions);
+        starMembers = List.of();
+        if (isLarge(state)) {
+            gossipThroughLeader(state, conditions);
         } else {
             gossipAtRandom();
         }
@@ -179,27 +186,27 @@ public final class ClusterPacer extends AbstractActorWithTimers {
         daemon.tell(new Identify(Signal.GOSSIP), getSelf());
     }
 
-    /**
-     * Random gossip finds a way around a leader that this node cannot reach. It also shows all members soon that an
-     * accused member is alive, which downing needs to tell a broken link from a failure.
-     */
-    private boolean canGossipThroughLeader(ClusterEvent.CurrentClusterState state) {
-        return isLarge(state)
-                && CollectionConverters.asJava(state.members()).stream()
-                        .anyMatch(member -> member.address().equals(state.getLeader())
-                                && conditionOf(member.uniqueAddress()) == PeerCondition.HEALTHY)
-                && state.getUnreachable().stream()
-                        .allMatch(member -> conditionOf(member.uniqueAddress()) != PeerCondition.HEALTHY);
-    }
-
-    private void gossipThroughLeader(Address leader, Map<UniqueAddress, PeerCondition> conditions) {
+    /** A leader that may have failed is replaced by the next member in address order, as Pekko will do later. */
+    private void gossipThroughLeader(
+            ClusterEvent.CurrentClusterState state, Map<UniqueAddress, PeerCondition> conditions) {
+        Address leader = CollectionConverters.asJava(state.members()).stream()
+                .filter(member -> member.status().equals(MemberStatus.up())
+                        || member.address().equals(state.getLeader()))
+                .filter(member -> conditions.get(member.uniqueAddress()) == PeerCondition.HEALTHY)
+                .map(Member::address)
+                .min(Comparator.comparing(address -> !address.equals(state.getLeader())))
+                .orElse(cluster.selfAddress());
         List<Address> others = conditions.keySet().stream()
                 .filter(member ->
                         conditions.get(member) != PeerCondition.FAILED && !member.equals(cluster.selfUniqueAddress()))
                 .map(UniqueAddress::address)
                 .toList();
-        star.takeRecipients(leader, others)
-                .forEach(member -> tell(daemon, new InternalClusterAction.SendGossipTo(member)));
+        starMembers = leader.equals(cluster.selfAddress()) ? others : List.of();
+        sendGossipTo(star.tick(leader, others));
+    }
+
+    private void sendGossipTo(List<Address> members) {
+        members.forEach(member -> tell(daemon, new InternalClusterAction.SendGossipTo(member)));
     }
 
     private void gossipAtRandom() {
@@ -250,14 +257,23 @@ public final class ClusterPacer extends AbstractActorWithTimers {
                 && state.allDataCenters().size() == 1;
     }
 
-    /** SWIM notices the restart of a member, but not that of another actor system to which the application sends. */
+    /**
+     * SWIM notices the restart of a member or a joiner, but not that of another actor system to which the application
+     * sends. Until this node has joined, it cannot tell them apart.
+     */
     private void repeatHandshakesWithOutsiders(Artery artery) {
+        if (cluster.state().members().isEmpty()) {
+            return;
+        }
         Set<Address> peers = artery.peers();
         cluster.state().getMembers().forEach(member -> memberAddresses.add(member.address()));
         memberAddresses.retainAll(peers);
         peers.stream()
                 .filter(peer -> !memberAddresses.contains(peer))
-                .forEach(outsider -> artery.repeatHandshakeIf(outsider, (link, peer) -> link.isInUse()));
+                .forEach(outsider -> artery.repeatHandshakeIf(
+                        outsider,
+                        (link, peer) -> link.isInUse()
+                                && conditionOf(new UniqueAddress(outsider, peer.uid())) != PeerCondition.HEALTHY));
     }
 
     private void tell(ActorSelection receiver, Object tick) {

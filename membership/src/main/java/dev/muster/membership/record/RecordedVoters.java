@@ -118,6 +118,11 @@ public final class RecordedVoters {
         return Optional.ofNullable(pendingWrite);
     }
 
+    /** Returns whether this node has asked the store to write the given revision. */
+    public boolean isWriting(long revision) {
+        return pendingWrite != null && pendingWrite.revision() == revision;
+    }
+
     public void onViewChanged(Census census) {
         recordedView = null;
         if (!hasRecord()) {

@@ -172,7 +172,10 @@ final class DowningCandidates {
 
     /** Returns whether this node is one of the first {@value #FIRST_RESPONDERS} members in the downing order. */
     boolean isFirstResponder(Census census) {
-        int position = downingOrder(census).indexOf(self);
+        SortedSet<NodeId> up = census.certain();
+        int position = up.contains(self)
+                ? up.headSet(self).size()
+                : downingOrder(census).indexOf(self);
         return position >= 0 && position < FIRST_RESPONDERS;
     }
 

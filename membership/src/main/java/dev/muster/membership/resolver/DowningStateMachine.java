@@ -205,8 +205,10 @@ public final class DowningStateMachine {
                 applyRecord(nowNanos, storedRecord.without(), outputs);
             }
         } else {
+            // Every node without a lease reads the record, so in a large cluster only its writer sends it to all.
+            boolean isSender = !isLarge() || recordedVoters.isWriting(storedRecord.revision());
             recordUpdater.onOwnRecord(storedRecord);
-            if (applyRecord(nowNanos, storedRecord, outputs)) {
+            if (applyRecord(nowNanos, storedRecord, outputs) && isSender) {
                 recordUpdater.recordAwareAmong(picture.census().present()).forEach(node -> sendRecord(node, outputs));
             }
             holder.updateLease(nowNanos);

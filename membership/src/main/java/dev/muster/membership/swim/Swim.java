@@ -346,13 +346,17 @@ public final class Swim {
 
     /**
      * In a large cluster, news of joiners and metadata gets one round per protocol period, so that the changes of many
-     * nodes share packets. Only a change of status races against a timeout.
+     * nodes share packets. Only a change of status races against a timeout, and a node that is slow itself spreads even
+     * that less often.
      */
     private boolean mayGossipWait(long nowNanos) {
         Long changeNanos = state.lastStatusChangeNanos;
+        boolean isUrgent = changeNanos != null && nowNanos - changeNanos <= state.minSuspicionTimeoutNanos();
+        long waitNanos = isUrgent
+                ? state.health.score() * state.settings.gossip().interval().toNanos()
+                : state.protocolPeriodNanos;
         return state.table.size() > MAX_MEMBERS_FOR_EAGER_GOSSIP
-                && (changeNanos == null || nowNanos - changeNanos > state.minSuspicionTimeoutNanos())
-                && nowNanos - lastGossipNanos < state.protocolPeriodNanos;
+                && nowNanos - lastGossipNanos < Math.min(waitNanos, state.protocolPeriodNanos);
     }
 
     /**

@@ -12,6 +12,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class AdmissionCheckTest {
@@ -44,6 +45,27 @@ class AdmissionCheckTest {
         assertThat(joiner.silentMembersOf(CLUSTER)).containsExactly(other);
         joiner.onReply(0, other, new FormationMessage.AddressReply(CLUSTER, JOINER, 2, 0), outputs);
         assertThat(askMember(true)).isTrue();
+    }
+
+    @Test
+    void a_joiner_asks_further_members_as_the_first_ones_reply() {
+        NodeId[] many = IntStream.range(0, 40)
+                .mapToObj(index -> new NodeId("m", 1 + index, 1))
+                .toArray(NodeId[]::new);
+        seeMembers(true, many);
+
+        joiner.checkOrAsk(0, CLUSTER, outputs);
+        joiner.checkOrAsk(0, CLUSTER, outputs);
+        assertThat(outputs).hasSize(8);
+
+        boolean mayJoin = false;
+        for (NodeId next : many) {
+            assertThat(outputs).contains(new FormationOutput.Send(next, new FormationMessage.AddressQuery(CLUSTER, 0)));
+            joiner.onReply(0, next, new FormationMessage.AddressReply(CLUSTER, JOINER, many.length, 0), outputs);
+            mayJoin = joiner.checkOrAsk(0, CLUSTER, outputs);
+        }
+        assertThat(mayJoin).isTrue();
+        assertThat(outputs).hasSize(many.length);
     }
 
     @Test

@@ -16,6 +16,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -410,6 +412,26 @@ class FormationProtocolTest {
                                 own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.VALID))),
                         new FormationOutput.Advertise(
                                 own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE))));
+    }
+
+    @Test
+    void a_member_of_a_large_cluster_advertises_only_a_lasting_loss_of_its_lease() {
+        peers(IntStream.range(0, 8)
+                .boxed()
+                .flatMap(index -> Stream.of(new NodeId("b", 1 + index, 1), AdvertisedState.member(9)))
+                .toArray());
+        members(9);
+        outputs.addAll(node.onLeaseStatus(now(), true));
+        outputs.clear();
+
+        advance(4_000);
+        outputs.addAll(node.onLeaseStatus(now(), false));
+        assertThat(outputs).isEmpty();
+
+        advance(1_000);
+        assertThat(node.onLeaseStatus(now(), false))
+                .containsExactly(new FormationOutput.Advertise(
+                        own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE))));
     }
 
     @Test

@@ -24,8 +24,29 @@ class GossipStarTest {
     }
 
     @Test
-    void one_tick_sends_to_a_bounded_number_of_members() {
-        assertThat(leader.takeRecipients(LEADER, OTHERS)).hasSize(GossipStar.MAX_SENDS_PER_TICK);
+    void the_leader_waits_for_answers_before_it_sends_to_more_members() {
+        List<Integer> first = leader.tick(LEADER, OTHERS);
+
+        assertThat(first).hasSize(GossipStar.MAX_UNANSWERED);
+        assertThat(leader.tick(LEADER, OTHERS)).isEmpty();
+    }
+
+    @Test
+    void each_answer_lets_the_leader_send_to_one_more_member_without_a_tick() {
+        List<Integer> first = leader.tick(LEADER, OTHERS);
+
+        leader.onSeenChanged(Set.of(LEADER, first.get(0), first.get(1)));
+
+        assertThat(leader.takeNextRecipients(OTHERS)).hasSize(2).doesNotContainAnyElementsOf(first);
+    }
+
+    @Test
+    void a_new_version_does_not_add_to_the_unanswered_messages() {
+        leader.tick(LEADER, OTHERS);
+
+        leader.onNewVersion();
+
+        assertThat(leader.takeNextRecipients(OTHERS)).isEmpty();
     }
 
     @Test
@@ -63,8 +84,8 @@ class GossipStarTest {
 
     private static List<Integer> recipientsOfManyTicks(GossipStar<Integer> node) {
         List<Integer> recipients = new ArrayList<>();
-        for (int tick = 0; tick < 100; tick++) {
-            recipients.addAll(node.takeRecipients(LEADER, OTHERS));
+        for (int tick = 0; tick < 1000; tick++) {
+            recipients.addAll(node.tick(LEADER, OTHERS));
         }
         return recipients;
     }
