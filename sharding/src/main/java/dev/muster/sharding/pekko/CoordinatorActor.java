@@ -60,7 +60,7 @@ import scala.runtime.BoxedUnit;
  *   <li>The shards of a leaving node move in groups according to its {@link DrainSchedule}. The shards of a lost node
  *       are reallocated without waiting for requests.
  *   <li>It looks up the regions of new members instead of waiting for their next registration attempt.
- *   <li>Its {@link HandOffWorker}s repeat their messages.
+ *   <li>Its {@link HandOffWorker}s repeat their messages, and in a large cluster involve only the owner.
  *   <li>A read or write of its state that is repeated gets more time; see {@link StateRetries}.
  * </ul>
  *
@@ -70,6 +70,7 @@ import scala.runtime.BoxedUnit;
 final class CoordinatorActor extends DDataShardCoordinator {
     private static final Duration NOTIFY_RETRY_INTERVAL = Duration.ofMillis(100);
     private static final Duration DRAIN_CHECK_INTERVAL = Duration.ofMillis(100);
+    private static final int MAX_REGIONS_IN_HAND_OFF = 8;
     private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
     private final BatchAllocationStrategy allocation;
@@ -193,8 +194,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
             return;
         }
         String type = typeName();
-        scala.collection.immutable.Set<ActorRef> regions =
-                state().regions().keySet().concat(state().regionProxies()).toSet();
+        scala.collection.immutable.Set<ActorRef> regions = regionsThatForgetHome(owner);
         Props worker = Props.create(
                         HandOffWorker.class,
                         () -> new HandOffWorker(type, shard, owner, handOffTimeout, regions, isRebalance))
@@ -203,6 +203,17 @@ final class CoordinatorActor extends DDataShardCoordinator {
         waitingRegions.put(shard, asScala(Set.<ActorRef>of()).toSet());
         rebalanceInProgress_$eq(scala.collection.immutable.Map.from(asScala(waitingRegions)));
         rebalanceWorkers_$eq(rebalanceWorkers().incl(context().actorOf(worker)).toSet());
+    }
+
+    /**
+     * Pekko makes every region forget the home before a shard stops, to keep the order of the messages that they route.
+     * Ours route only locate requests, which are repeated, so in a large cluster only the owner forgets it. The owner
+     * passes on what still reaches it, until {@link #broadcastHomes} has told the others.
+     */
+    private scala.collection.immutable.Set<ActorRef> regionsThatForgetHome(ActorRef owner) {
+        return state().regions().size() > MAX_REGIONS_IN_HAND_OFF
+                ? asScala(Set.of(owner)).toSet()
+                : state().regions().keySet().concat(state().regionProxies()).toSet();
     }
 
     private void identifyRegion(Member member) {

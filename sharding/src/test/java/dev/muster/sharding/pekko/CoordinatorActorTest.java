@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Props;
@@ -184,6 +185,25 @@ class CoordinatorActorTest {
         succeed(nextWrite());
 
         assertThat(announcedTo(other)).containsExactly(begin.shard());
+    }
+
+    @Test
+    void a_hand_off_among_many_regions_waits_only_for_the_owner_and_tells_all_the_new_home() {
+        List<TestKit> others =
+                Stream.generate(() -> new TestKit(system)).limit(8).toList();
+        succeed(batch);
+        others.forEach(this::register);
+
+        coordinator.tell(new ShardCoordinator$Internal$GracefulShutdownReq(region.getRef()), region.getRef());
+        String shard =
+                next(region, ShardCoordinator$Internal$BeginHandOff.class).shard();
+        ActorRef handOff = region.getLastSender();
+        handOff.tell(new ShardCoordinator$Internal$BeginHandOffAck(shard), region.getRef());
+        next(region, ShardCoordinator$Internal$HandOff.class);
+        handOff.tell(new ShardCoordinator$Internal$ShardStopped(shard), region.getRef());
+        succeed(nextWrite());
+
+        assertThat(others).allSatisfy(other -> assertThat(announcedTo(other)).containsExactly(shard));
     }
 
     private Replicator.Get<?> start() {

@@ -406,7 +406,8 @@ final class ShardOwnerActor extends AbstractActorWithTimers implements Ownership
 
     private void repeatDrainRequests() {
         drainRepetitions++;
-        applyOutputs(ownership.requestDrains());
+        // Without a lease, the flush markers wait at this node, and each repetition would add more.
+        applyOutputs(node.hasLostLease() ? List.of() : ownership.requestDrains());
     }
 
     private void applyOutputs(List<OwnershipOutput> outputs) {

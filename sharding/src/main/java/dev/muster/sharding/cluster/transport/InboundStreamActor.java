@@ -2,6 +2,7 @@ package dev.muster.sharding.cluster.transport;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.sharding.foundation.request.WaitingTellCharge;
@@ -44,13 +45,17 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     private static final Duration CREDIT_DELAY = Duration.ofMillis(250);
 
     private static final Duration PAUSE_REVIEW_INTERVAL = Duration.ofMillis(10);
-    private static final Duration LEASE_CHECK_INTERVAL = Duration.ofMillis(50);
+
+    /** Each arrival checks the lease too, and the senders keep probing. */
+    private static final Backoff LEASE_CHECK_BACKOFF = Backoff.between(Duration.ofMillis(50), Duration.ofMillis(400));
 
     private final StreamTransport transport;
     private final Binding binding;
     private final Map<NodeId, SenderState> senders = new HashMap<>();
     /** Holds at most one window of each sender. */
     private final Deque<Arrival> awaitingLease = new ArrayDeque<>();
+
+    private int leaseChecks;
 
     private record Arrival(StreamBatch batch, ActorRef creditTo) {}
 
@@ -121,10 +126,12 @@ public final class InboundStreamActor extends AbstractActorWithTimers {
     private boolean receiveIfLeased() {
         if (binding.handler().hasLostLease()) {
             if (!awaitingLease.isEmpty() && !getTimers().isTimerActive(Tick.CHECK_LEASE)) {
-                getTimers().startSingleTimer(Tick.CHECK_LEASE, Tick.CHECK_LEASE, LEASE_CHECK_INTERVAL);
+                getTimers()
+                        .startSingleTimer(Tick.CHECK_LEASE, Tick.CHECK_LEASE, LEASE_CHECK_BACKOFF.delay(++leaseChecks));
             }
             return false;
         }
+        leaseChecks = 0;
         for (Arrival next = awaitingLease.poll(); next != null; next = awaitingLease.poll()) {
             onBatch(next.batch(), next.creditTo());
         }

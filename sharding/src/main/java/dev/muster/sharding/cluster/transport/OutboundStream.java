@@ -59,7 +59,6 @@ public final class OutboundStream implements Runnable {
      */
     private static final int MAX_IN_FLIGHT_BYTES_BEFORE_CHUNK = 256 << 10;
 
-    private static final int TICKS_BETWEEN_PROBES = 2;
     private static final Duration THROTTLE_PROBE_INTERVAL = Duration.ofSeconds(1);
     private static final Duration DROP_WARNING_INTERVAL = Duration.ofMinutes(1);
     private static final int MAX_BATCHES_PER_RUN = 16;
@@ -288,12 +287,12 @@ public final class OutboundStream implements Runnable {
     }
 
     /** Must be called by one thread at a time. A node that shuts down does not wait for delayed credit. */
-    void tick(int ticksBeforeProbe) {
+    void tick(int ticksBeforeProbe, int ticksBetweenProbes) {
         StreamPosition position = acknowledged;
         waitedTicks = isAwaitingCredit() ? (position.equals(acknowledgedAtLastTick) ? waitedTicks + 1 : 1) : 0;
         acknowledgedAtLastTick = position;
         int overdueTicks = waitedTicks - (transport.isShuttingDown() ? 1 : ticksBeforeProbe);
-        if (overdueTicks >= 0 && overdueTicks % TICKS_BETWEEN_PROBES == 0) {
+        if (overdueTicks >= 0 && overdueTicks % ticksBetweenProbes == 0) {
             isProbeDue = true;
             schedule();
         } else if (unsent.hasThrottledRequests()) {

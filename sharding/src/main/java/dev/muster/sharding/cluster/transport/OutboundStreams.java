@@ -124,9 +124,19 @@ public final class OutboundStreams {
     }
 
     /** Must be called by one thread at a time. */
-    void tick() {
+    void tick(int silentNodes) {
         setSilent(silenceDetector.tick(isAwaitingCredit(), hasNewCredit.getAndSet(false)));
-        streams.forEach(stream -> stream.tick(silenceDetector.ticksBeforeProbe()));
+        int ticksBetweenProbes = silenceDetector.ticksBetweenProbes(silentNodes);
+        boolean mayProbe = true;
+        for (OutboundStream stream : streams) {
+            stream.tick(silenceDetector.ticksBeforeProbe(), mayProbe ? ticksBetweenProbes : Integer.MAX_VALUE);
+            // Any credit ends the silence, so one stream can probe for all.
+            mayProbe &= !(silenceDetector.isLongSilent() && stream.isAwaitingCredit());
+        }
+    }
+
+    boolean isSilent() {
+        return isSilent;
     }
 
     boolean needsTick() {

@@ -20,6 +20,12 @@ final class SilenceDetector {
     private static final int MIN_TICKS_BEFORE_PROBE = 4;
 
     private static final int MIN_TICKS_BEFORE_SILENCE = 6;
+    private static final int MIN_TICKS_BETWEEN_PROBES = 2;
+    private static final int MAX_TICKS_BETWEEN_PROBES = 30;
+
+    /** For this many ticks of silence, probes keep their full rate, which covers a connection that is reset. */
+    private static final int EAGER_TICKS = 4;
+
     private static final double SMOOTHING = 0.25;
 
     private int waitedTicks;
@@ -42,6 +48,20 @@ final class SilenceDetector {
     /** Returns how long a stream waits for credit before it requests some. */
     int ticksBeforeProbe() {
         return Math.max(MIN_TICKS_BEFORE_PROBE, (int) usualTicks + 1);
+    }
+
+    /**
+     * Returns how long a stream waits between two requests for credit. Silent nodes share the rate of one, because many
+     * are silent only when they have lost their leases, and then need their CPU time to renew them.
+     */
+    int ticksBetweenProbes(int silentNodes) {
+        return !isLongSilent()
+                ? MIN_TICKS_BETWEEN_PROBES
+                : Math.min(MAX_TICKS_BETWEEN_PROBES, MIN_TICKS_BETWEEN_PROBES * Math.max(1, silentNodes));
+    }
+
+    boolean isLongSilent() {
+        return waitedTicks >= ticksBeforeSilence() + EAGER_TICKS;
     }
 
     private int ticksBeforeSilence() {

@@ -88,7 +88,7 @@ public final class StreamTransport implements Extension {
         this.creditActor = CreditActor.start(this);
         this.tickTimer = new OnDemandTimer(
                 OnDemandTimer.delayed(system.scheduler(), SilenceDetector.TICK, executor),
-                () -> streams.values().forEach(OutboundStreams::tick),
+                this::tickStreams,
                 () -> streams.values().stream().anyMatch(OutboundStreams::needsTick));
     }
 
@@ -139,6 +139,12 @@ public final class StreamTransport implements Extension {
     public void sendPausedTells() {
         isShuttingDown = true;
         armTicks();
+    }
+
+    private void tickStreams() {
+        int silentNodes = (int)
+                streams.values().stream().filter(OutboundStreams::isSilent).count();
+        streams.values().forEach(nodeStreams -> nodeStreams.tick(silentNodes));
     }
 
     void armTicks() {

@@ -64,6 +64,9 @@ public final class AskRegistry implements Extension {
     /** The longest time that a completed ask, and thus its reply, stays referenced. */
     private static final Duration FULL_SCAN_PERIOD = Duration.ofSeconds(1);
 
+    /** So few asks are scanned in every sweep, which lets the timer rest as soon as they have completed. */
+    private static final int MAX_ASKS_SCANNED_ALWAYS = 16;
+
     /** A completed ask keeps its reply in memory, so this much of large replies brings the next full scan forward. */
     private static final long MAX_RETAINED_REPLY_BYTES = 1 << 20;
 
@@ -405,7 +408,8 @@ public final class AskRegistry implements Extension {
      */
     @GuardedBy("this")
     private boolean isFullScanDue(long nowNanos) {
-        return earliestDeadlineNanos <= nowNanos
+        return longRunning.size() <= MAX_ASKS_SCANNED_ALWAYS
+                || earliestDeadlineNanos <= nowNanos
                 || retainedReplyBytes.get() > MAX_RETAINED_REPLY_BYTES
                 || nowNanos - lastScanNanos >= FULL_SCAN_PERIOD.toNanos()
                 || longRunning.size() > Math.min(2 * sizeAfterLastScan, MAX_PENDING_ASKS);

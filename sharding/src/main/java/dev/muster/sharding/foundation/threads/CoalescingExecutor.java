@@ -29,7 +29,7 @@ import java.util.concurrent.locks.LockSupport;
  * <p>The queue needs no bound of its own, because an actor or a stream has at most one task in it. Thread safe.
  */
 public final class CoalescingExecutor extends AbstractExecutorService {
-    private static final int CHECKS_PER_MONITOR_INTERVAL = 50;
+    private static final int CHECKS_PER_MONITOR_INTERVAL = 200;
 
     private final ExecutorService pool;
     private final int busyWorkers;

@@ -39,6 +39,21 @@ class SilenceDetectorTest {
         assertThat(ticksUntilSilent()).isEqualTo(6);
     }
 
+    @Test
+    void many_silent_nodes_share_the_probes_of_one() {
+        answerAfter(0);
+        ticksUntilSilent();
+        assertThat(detector.ticksBetweenProbes(10)).as("at first").isEqualTo(2);
+
+        for (int tick = 0; tick < 4; tick++) {
+            detector.tick(true, false);
+        }
+
+        assertThat(detector.ticksBetweenProbes(1)).isEqualTo(2);
+        assertThat(detector.ticksBetweenProbes(10)).isEqualTo(20);
+        assertThat(detector.ticksBetweenProbes(1000)).isEqualTo(30);
+    }
+
     private void answerAfter(int ticks) {
         for (int tick = 0; tick < ticks; tick++) {
             detector.tick(true, false);
