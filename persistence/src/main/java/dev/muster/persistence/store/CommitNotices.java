@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.Extension;
@@ -34,9 +35,12 @@ public final class CommitNotices implements Extension {
         void sendNotice();
     }
 
+    private record Received(Object member, long nanos) {}
+
     private final LongSupplier nanoClock;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final AtomicLong lastSentNanos;
+    private final AtomicReference<@Nullable Received> lastReceived = new AtomicReference<>();
     private volatile long lastActiveNanos;
     private volatile @Nullable Peers peers;
 
@@ -92,6 +96,21 @@ public final class CommitNotices implements Extension {
             cluster.sendNotice();
         }
         return isDue;
+    }
+
+    /**
+     * Handles another member's notice. Once two members have sent one, every member has received one, so this node's own
+     * is not due. A busy cluster therefore sends a few notices per interval, and not one for each member.
+     */
+    public void onNoticeFrom(Object member) {
+        long nowNanos = nanoClock.getAsLong();
+        Received previous = lastReceived.getAndSet(new Received(member, nowNanos));
+        if (previous != null
+                && !previous.member().equals(member)
+                && nowNanos - previous.nanos() < NOTICE_INTERVAL_NANOS) {
+            lastSentNanos.accumulateAndGet(previous.nanos(), (own, other) -> other - own > 0 ? other : own);
+        }
+        onNotice();
     }
 
     public void onNotice() {

@@ -62,6 +62,29 @@ class LogEndPollerTest {
     }
 
     @Test
+    void a_commit_needs_no_notice_after_two_other_members_have_sent_one() {
+        notices.onNoticeFrom("a");
+        notices.onNoticeFrom("b");
+
+        notices.onCommitted();
+        assertThat(sentNotices).isZero();
+
+        advance(Duration.ofSeconds(2));
+        notices.onCommitted();
+        assertThat(sentNotices).isEqualTo(1);
+    }
+
+    @Test
+    void the_only_other_member_that_commits_gets_a_notice_too() {
+        notices.onNoticeFrom("a");
+        notices.onNoticeFrom("a");
+
+        notices.onCommitted();
+
+        assertThat(sentNotices).isEqualTo(1);
+    }
+
+    @Test
     void a_notice_wakes_the_readers_of_a_quiet_log_as_soon_as_those_of_an_active_one() {
         highestOrdinal++;
         notices.onNotice();

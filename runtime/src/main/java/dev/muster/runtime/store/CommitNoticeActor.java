@@ -55,7 +55,7 @@ public final class CommitNoticeActor extends AbstractActor {
     public Receive createReceive() {
         return receiveBuilder()
                 .matchEquals(Send.INSTANCE, send -> broadcast())
-                .matchEquals(NOTICE, notice -> notices.onNotice())
+                .matchEquals(NOTICE, notice -> notices.onNoticeFrom(getSender()))
                 .build();
     }
 
@@ -66,7 +66,7 @@ public final class CommitNoticeActor extends AbstractActor {
                     && !state.unreachable().contains(member)) {
                 getContext()
                         .actorSelection(getSelf().path().toStringWithAddress(member.address()))
-                        .tell(NOTICE, ActorRef.noSender());
+                        .tell(NOTICE, getSelf());
             }
         }
     }
