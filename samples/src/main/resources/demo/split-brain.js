@@ -22,7 +22,7 @@ export function showSplitBrain({ nodes, observers, isCut, hasTwoSides }, launche
   const isCurrent = !isOpen || nodes.some((node) => (node.cutOff || node.state === "paused") && latest?.victims.includes(node.run));
   const decision = (isCurrent && latest?.text) || "";
   const grace = `${launcher?.graceSeconds} s`;
-  const waiting = `In this demo, the resolver removes a node ${grace} after it becomes unreachable. A return for less than ${grace} does not restart that wait.`;
+  const waiting = `In this demo, the resolver removes a node ${grace} after it becomes unreachable.`;
   setText("decision-title", decision ? "The resolver’s latest decision" : isOpen ? waiting : "The resolver has nothing to decide.");
   setText("decision", decision);
 }

@@ -76,8 +76,7 @@ async function playSteps(tools) {
   say("counter", "Simulated visitors keep clicking on all nodes. One counter, Visits, stores each click before it replies.");
   await until("three healthy nodes", isSettled, READING_MILLIS);
   say("presence", "Each visitor is connected to one node, and so are you. The nodes share their lists, so each of them sees everyone.");
-  // The resolver would remove a node that is cut off again so soon before the tour has shown the partition.
-  await until("the last fault to pass", (model) => isSettled(model) && !launcher.recentFault, READING_MILLIS);
+  await until("three healthy nodes", isSettled, READING_MILLIS);
 
   const near = current().visitsOwner;
   const far = alive().findLast((node) => node.name !== near).name;

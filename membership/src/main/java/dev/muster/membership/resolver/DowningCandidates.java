@@ -49,6 +49,7 @@ final class DowningCandidates {
     private final StabilityTimer brokenLinkTimer;
     private final SortedMap<NodeId, Long> candidateSinceNanos = new TreeMap<>();
     private long lastUpdateNanos;
+    private long lastAccusationNanos;
     private long lateUntilNanos;
     /** After an outage, connections return one by one, and the first quorum must not down those that come last. */
     private long reconnectingUntilNanos;
@@ -58,6 +59,7 @@ final class DowningCandidates {
         this.self = self;
         this.leaseNanos = settings.lease().toNanos();
         this.lastUpdateNanos = nowNanos;
+        this.lastAccusationNanos = nowNanos;
         this.lateUntilNanos = nowNanos;
         this.reconnectingUntilNanos = nowNanos;
         this.turnDelayNanos = settings.renewInterval().toNanos();
@@ -87,8 +89,17 @@ final class DowningCandidates {
         return lateUntilNanos - nowNanos > 0;
     }
 
-    /** Updates the stability timers from the current view. */
+    /**
+     * Updates the stability timers from the current view. Half a lease period without any report lets every member renew
+     * its lease, so a later report is a new failure and gets the whole wait.
+     */
     void update(long nowNanos, Picture picture) {
+        if (!picture.accusations().isEmpty()) {
+            lastAccusationNanos = nowNanos;
+        } else if (nowNanos - lastAccusationNanos >= leaseNanos / 2) {
+            unreachableTimer.forgetReports();
+            brokenLinkTimer.forgetReports();
+        }
         SortedSet<NodeId> unreachable = picture.accused();
         SortedSet<NodeId> stillAlive = picture.accused();
         unreachable.removeIf(picture::isHeard);
@@ -202,6 +213,7 @@ final class DowningCandidates {
         private final long stableAfterNanos;
         private final SortedMap<NodeId, Long> lastReportedNanos = new TreeMap<>();
         private long lastChangeNanos;
+        private boolean hasReports;
 
         StabilityTimer(long stableAfterNanos, long nowNanos) {
             this.stableAfterNanos = stableAfterNanos;
@@ -210,6 +222,7 @@ final class DowningCandidates {
 
         /** Records the members that are currently reported as unreachable. */
         void update(long nowNanos, SortedSet<NodeId> reported) {
+            hasReports = !reported.isEmpty();
             for (NodeId node : reported) {
                 if (lastReportedNanos.put(node, nowNanos) == null) {
                     lastChangeNanos = nowNanos;
@@ -218,8 +231,13 @@ final class DowningCandidates {
             lastReportedNanos.values().removeIf(reportedNanos -> nowNanos - reportedNanos >= stableAfterNanos);
         }
 
+        void forgetReports() {
+            lastReportedNanos.clear();
+        }
+
+        /** Returns whether the period has passed, or no member is reported that would need it. */
         boolean isStable(long nowNanos) {
-            return nowNanos - lastChangeNanos >= stableAfterNanos;
+            return !hasReports || nowNanos - lastChangeNanos >= stableAfterNanos;
         }
     }
 }

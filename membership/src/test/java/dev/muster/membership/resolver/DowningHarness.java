@@ -71,15 +71,15 @@ public final class DowningHarness {
     }
 
     DowningHarness(NodeId self, Strategy strategy) {
+        this(self, strategy, Duration.ofSeconds(1));
+    }
+
+    DowningHarness(NodeId self, Strategy strategy, Duration stableAfter) {
         this.self = self;
         this.downing = new DowningStateMachine(
                 self,
                 new DowningSettings(
-                        strategy,
-                        Duration.ofSeconds(1),
-                        Duration.ofSeconds(3),
-                        Duration.ofMillis(500),
-                        Duration.ofSeconds(5)),
+                        strategy, stableAfter, Duration.ofSeconds(3), Duration.ofMillis(500), Duration.ofSeconds(5)),
                 START,
                 PlantedFaults.NONE);
     }

@@ -33,6 +33,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the outputs of one node, usually A, with the simulated peers B, C, D and E. */
 class DowningStateMachineTest {
@@ -315,6 +317,45 @@ class DowningStateMachineTest {
 
         assertThat(downs(node.run(100))).isEmpty();
         assertThat(downs(node.run(100))).containsExactly("SPLIT E");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 500})
+    void a_cut_soon_after_a_heal_gets_exactly_the_stability_period(int staleGossipMillis) {
+        DowningHarness patient = new DowningHarness(A, new KeepMajority(""), Duration.ofSeconds(15));
+        among(patient, "{A, B, C}", B).run(60_000);
+        patient.statuses.put(C, Status.UNREACHABLE);
+        patient.look("{A, B} | {C}");
+        patient.run(10_000);
+        patient.statuses.put(C, Status.ALIVE);
+        if (staleGossipMillis > 0) {
+            patient.look("{A, B} | {C}");
+            patient.run(staleGossipMillis);
+        }
+        patient.look("{A, B, C}");
+        patient.run(2_000);
+
+        patient.statuses.put(C, Status.UNREACHABLE);
+        patient.look("{A, B} | {C}");
+
+        assertThat(downs(patient.run(14_900))).isEmpty();
+        assertThat(downs(patient.run(200))).containsExactly("SPLIT C");
+    }
+
+    @Test
+    void a_member_that_keeps_returning_does_not_save_one_that_stays_unreachable() {
+        DowningHarness patient = new DowningHarness(A, new KeepMajority(""), Duration.ofSeconds(15));
+        among(patient, "{A, B, C, D, E}", B, C).run(60_000);
+        List<DowningOutput> outputs = new ArrayList<>();
+
+        for (int time = 0; time < 3; time++) {
+            patient.look("{A, B, C} | {D, E}");
+            outputs.addAll(patient.run(2_000));
+            patient.look("{A, B, C, D} | {E}");
+            outputs.addAll(patient.run(4_000));
+        }
+
+        assertThat(downs(outputs)).contains("SPLIT E");
     }
 
     @Test

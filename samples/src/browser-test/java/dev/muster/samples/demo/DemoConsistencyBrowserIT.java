@@ -13,7 +13,9 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -222,7 +224,6 @@ class DemoConsistencyBrowserIT {
     void a_window_on_a_node_shows_the_same_cut_and_outlives_that_node() {
         Page second = open(URI.create(page.locator("#another-window").getAttribute("href")));
         assertThat(second.locator("#views bdi.you")).hasCount(3);
-        awaitEndOfEarlierFaults();
 
         press("Cut off n2");
 
@@ -239,6 +240,23 @@ class DemoConsistencyBrowserIT {
         assertThat(second.locator("#nodes [data-key=n2] .status")).hasText("killed");
         assertThat(second.locator("#controls")).isHidden();
         assertThat(second.locator("#nodes button:visible")).hasCount(0);
+    }
+
+    @Test
+    void a_node_that_is_cut_off_soon_after_a_heal_gets_the_announced_wait() {
+        press("Cut off n2");
+        awaitMemberOfN1("n2", Optional.of(false)::equals);
+        press("Heal");
+        awaitThreeHealthyNodes();
+
+        press("Cut off n2");
+        awaitMemberOfN1("n2", Optional.of(false)::equals);
+        long unreachableNanos = System.nanoTime();
+        assertThat(page.locator("#decision-title")).containsText("removes a node 15 s after");
+        awaitMemberOfN1("n2", Optional::isEmpty);
+
+        assertThat(Duration.ofNanos(System.nanoTime() - unreachableNanos))
+                .isBetween(Duration.ofSeconds(13), Duration.ofSeconds(25));
     }
 
     @Test
@@ -306,10 +324,16 @@ class DemoConsistencyBrowserIT {
         assertThat(page.locator("#step")).hasText("Step " + step + " of 11");
     }
 
-    /** The resolver continues its wait for a node that fails again soon. */
-    private static void awaitEndOfEarlierFaults() {
+    private static void awaitMemberOfN1(String name, Predicate<Optional<Boolean>> hasReachability) {
         await().atMost(PATIENCE)
-                .until(() -> !demo.controls.view(demo.visitors.tally()).recentFault());
+                .until(() -> demo.cluster
+                        .client(demo.process("n1"))
+                        .fetchState()
+                        .filter(state -> hasReachability.test(state.members().stream()
+                                .filter(member -> member.name().equals(name))
+                                .map(DemoState.MemberView::reachable)
+                                .findFirst()))
+                        .isPresent());
     }
 
     private void awaitThreeHealthyNodes() {

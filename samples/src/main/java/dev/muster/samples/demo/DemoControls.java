@@ -4,7 +4,6 @@ import dev.muster.samples.demo.DemoNodeProcess.State;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.URI;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -29,9 +28,6 @@ final class DemoControls {
             "-Dmuster.downing.local.stable-after=" + GRACE_SECONDS + "s",
             "-Dmuster.downing.local.give-up-after=" + 2 * GRACE_SECONDS + "s");
 
-    /** The resolver continues its wait for a node that fails again this soon. Its return takes a moment to detect. */
-    private static final Duration FAULT_MEMORY = Duration.ofSeconds(GRACE_SECONDS + 3);
-
     private static final int USUAL_NODES = 3;
     private static final Comparator<DemoNodeProcess> BY_NUMBER =
             Comparator.comparingInt(node -> Integer.parseInt(node.name().substring(1)));
@@ -39,11 +35,9 @@ final class DemoControls {
     private final DemoCluster cluster;
     private final PrintStream out;
     private final TourLease tour = new TourLease(TourLease.TIMEOUT, this::restore);
-    private volatile long lastRecoveryNanos = System.nanoTime() - FAULT_MEMORY.toNanos();
 
     /** The processes and the bots' clicks, which the page receives as JSON. */
-    record View(
-            List<ProcessView> nodes, int graceSeconds, boolean canCut, boolean recentFault, VisitLedger.Tally visits) {}
+    record View(List<ProcessView> nodes, int graceSeconds, boolean canCut, VisitLedger.Tally visits) {}
 
     /** One process. Its node id, cluster address and page are empty unless it has come up, and its failure is empty unless it has exited before that. */
     record ProcessView(
@@ -76,7 +70,6 @@ final class DemoControls {
                 cluster.allNodes().stream().sorted(BY_NUMBER).map(this::toView).toList(),
                 GRACE_SECONDS,
                 cluster.network().unavailableReason().isEmpty(),
-                System.nanoTime() - lastRecoveryNanos < FAULT_MEMORY.toNanos(),
                 visits);
     }
 
@@ -111,7 +104,6 @@ final class DemoControls {
 
     synchronized void resume(String name) throws IOException, InterruptedException {
         find(name, State.PAUSED).pauser().resume();
-        lastRecoveryNanos = System.nanoTime();
         out.println("  resumed " + name);
     }
 
@@ -134,7 +126,6 @@ final class DemoControls {
     synchronized void heal() {
         if (cluster.network().isPartitioned()) {
             cluster.network().heal();
-            lastRecoveryNanos = System.nanoTime();
         }
         out.println("  healed: all nodes can reach each other");
         restartExitedNodes();
