@@ -213,23 +213,11 @@ final class Oracle {
                 int index = handled.size();
                 for (; index > 0 && handled.get(index - 1).position > later.position; index--) {
                     LedgerEntry earlier = handled.get(index - 1);
-                    if (isReadAheadOfWaitingTell(earlier, later)) {
-                        ledger.count(RarePath.READ_PASSED_WAITING_TELL);
-                    } else {
-                        ledger.violations().add("A request was overtaken: " + earlier + " by " + later);
-                    }
+                    ledger.violations().add("A request was overtaken: " + earlier + " by " + later);
                 }
                 handled.add(index, later);
             }
         }
-    }
-
-    /** Of the requests with an effect, only an ask that starts a pipe writes nothing to an account. */
-    private boolean isReadAheadOfWaitingTell(LedgerEntry earlier, LedgerEntry later) {
-        return earlier.mode == Mode.TELL
-                && later.hasCaller()
-                && later.work == Work.PIPE
-                && isTellWaitingForRollout(earlier.recipient, later.handledNanos, later.handledNanos);
     }
 
     /** Returns whether a tell that needs the new release was accepted, and had not run, at some time in a period. */
