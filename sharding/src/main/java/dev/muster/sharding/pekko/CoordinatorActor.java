@@ -3,6 +3,7 @@ package dev.muster.sharding.pekko;
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 import static scala.jdk.javaapi.CollectionConverters.asScala;
 
+import dev.muster.membership.retry.Backoff;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -25,11 +26,13 @@ import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
 import org.apache.pekko.cluster.sharding.DDataShardCoordinator;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$DomainEvent;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$GetShardHome;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$HostShard;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$Register;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomeAllocated;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomeDeallocated;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomes;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardRegionTerminated;
+import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardStarted;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$StateInitialized$;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$RebalanceWorker$ShardRegionTerminated;
@@ -71,6 +74,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
     private static final Duration NOTIFY_RETRY_INTERVAL = Duration.ofMillis(100);
     private static final Duration DRAIN_CHECK_INTERVAL = Duration.ofMillis(100);
     private static final int MAX_REGIONS_IN_HAND_OFF = 8;
+    private static final Backoff HOST_REQUEST_BACKOFF = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(4));
     private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
     private final BatchAllocationStrategy allocation;
@@ -86,11 +90,20 @@ final class CoordinatorActor extends DDataShardCoordinator {
     /** Unallocated shards that need a home. */
     private final Set<String> pendingShards = new HashSet<>();
 
+    /** The shards whose hand-off involved only the owner, until the next owner has confirmed that it hosts them. */
+    private final Set<String> unconfirmedShards = new HashSet<>();
+
+    private int hostRequestRepetitions;
+
     private final Map<ActorRef, DrainSchedule> drainSchedules = new HashMap<>();
     /** The allocations that the current write contains in addition to the one that Pekko requested. */
     private Map<String, ActorRef> batch = Map.of();
 
     private enum DrainNextGroup implements NoSerializationVerificationNeeded, DeadLetterSuppression {
+        INSTANCE
+    }
+
+    private enum RepeatHostRequests implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
 
@@ -158,17 +171,23 @@ final class CoordinatorActor extends DDataShardCoordinator {
 
     @Override
     public PartialFunction<Object, BoxedUnit> active() {
+        PartialFunction<Object, BoxedUnit> inherited = super.active();
         return ReceiveBuilder.create()
                 .match(Product.class, this::isRebalanceTickDuringDrain, tick -> {})
                 .match(ClusterEvent.MemberUp.class, up -> identifyRegion(up.member()))
                 .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::registerRegion))
                 .matchEquals(DrainNextGroup.INSTANCE, next -> drainNextGroups())
+                .matchEquals(RepeatHostRequests.INSTANCE, due -> repeatHostRequests())
+                .match(ShardCoordinator$Internal$ShardStarted.class, started -> {
+                    onShardStarted(started.shard());
+                    inherited.apply(started);
+                })
                 .match(RegionLost.class, this::notifyRebalanceWorkers)
                 .match(ShardCoordinator$Internal$StateInitialized$.class, late -> {})
                 .match(ShardRegion.StartEntityAck.class, started -> {})
                 .build()
                 .onMessage()
-                .orElse(super.active());
+                .orElse(inherited);
     }
 
     /**
@@ -195,6 +214,9 @@ final class CoordinatorActor extends DDataShardCoordinator {
         }
         String type = typeName();
         scala.collection.immutable.Set<ActorRef> regions = regionsThatForgetHome(owner);
+        if (hasManyRegions()) {
+            unconfirmedShards.add(shard);
+        }
         Props worker = Props.create(
                         HandOffWorker.class,
                         () -> new HandOffWorker(type, shard, owner, handOffTimeout, regions, isRebalance))
@@ -211,9 +233,49 @@ final class CoordinatorActor extends DDataShardCoordinator {
      * passes on what still reaches it, until {@link #broadcastHomes} has told the others.
      */
     private scala.collection.immutable.Set<ActorRef> regionsThatForgetHome(ActorRef owner) {
-        return state().regions().size() > MAX_REGIONS_IN_HAND_OFF
+        return hasManyRegions()
                 ? asScala(Set.of(owner)).toSet()
                 : state().regions().keySet().concat(state().regionProxies()).toSet();
+    }
+
+    private boolean hasManyRegions() {
+        return state().regions().size() > MAX_REGIONS_IN_HAND_OFF;
+    }
+
+    /**
+     * Asks the owners to host those of the shards that are unconfirmed. An owner that has missed the broadcast still
+     * routes the shard to the former owner, which routes it back, and neither would ever ask the coordinator.
+     */
+    private void requestHosting(Set<String> shards) {
+        List<String> due = shards.stream()
+                .filter(shard -> unconfirmedShards.contains(shard) && hasLastingHome(shard))
+                .toList();
+        due.forEach(
+                shard -> state().shards().apply(shard).tell(new ShardCoordinator$Internal$HostShard(shard), self()));
+        if (!due.isEmpty() && !timers().isTimerActive(RepeatHostRequests.INSTANCE)) {
+            timers().startSingleTimer(
+                            RepeatHostRequests.INSTANCE,
+                            RepeatHostRequests.INSTANCE,
+                            DurationConverters.toScala(HOST_REQUEST_BACKOFF.delay(hostRequestRepetitions)));
+        }
+    }
+
+    private void repeatHostRequests() {
+        hostRequestRepetitions++;
+        requestHosting(unconfirmedShards);
+    }
+
+    /** A request during a hand-off would make the owner start the shard again, beside its next owner. */
+    private boolean hasLastingHome(String shard) {
+        return state().shards().contains(shard)
+                && !rebalanceInProgress().contains(shard)
+                && !gracefulShutdownInProgress().contains(state().shards().apply(shard));
+    }
+
+    private void onShardStarted(String shard) {
+        if (hasLastingHome(shard) && state().shards().apply(shard).equals(sender())) {
+            unconfirmedShards.remove(shard);
+        }
     }
 
     private void identifyRegion(Member member) {
@@ -336,6 +398,8 @@ final class CoordinatorActor extends DDataShardCoordinator {
         homes.put(first.shard(), first.region());
         batch = Map.of();
         broadcastHomes(homes);
+        hostRequestRepetitions = 0;
+        requestHosting(homes.keySet());
         homes.forEach((shard, region) -> {
             if (pendingShards.remove(shard) || state().rememberEntities()) {
                 region.tell(new ShardRegion.StartEntity(shard), self());
@@ -345,7 +409,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
 
     /**
      * Sends the new homes to all regions, which then start their own shards. A region that misses the message requests
-     * a home when it needs it.
+     * a home when it needs it, or reaches the shard through its former owner; see {@link #requestHosting}.
      */
     private void broadcastHomes(Map<String, ActorRef> homes) {
         Map<ActorRef, List<String>> byRegion = new HashMap<>();
