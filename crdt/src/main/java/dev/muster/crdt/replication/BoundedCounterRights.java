@@ -58,6 +58,10 @@ final class BoundedCounterRights {
         pendingTakes.put(requestId, new PendingTake(nowNanos, key, amount, timeout));
     }
 
+    boolean isWaiting() {
+        return !pendingTakes.isEmpty();
+    }
+
     void tick(long nowNanos, Collection<Neighbor> neighbors, List<AddressedMessage> outgoing) {
         for (PendingTake take : pendingTakes.values()) {
             BoundedCounter counter = readCounter(take.key);
@@ -99,8 +103,8 @@ final class BoundedCounterRights {
         return counter.rights(neighbor.node.uid()) > 0;
     }
 
-    /** Transfers rights to the neighbor that requested them. */
-    void onRightsRequest(NodeId from, ReplicationMessage.RightsRequest request) {
+    /** Transfers rights to the neighbor that requested them, and returns the shard of the counter. */
+    int onRightsRequest(NodeId from, ReplicationMessage.RightsRequest request) {
         Key key = new Key(request.name(), Key.Type.BOUNDED_COUNTER);
         keyspace.write(key.shard(), shard -> {
             BoundedCounter counter = BoundedCounter.in(shard, key);
@@ -108,6 +112,7 @@ final class BoundedCounterRights {
             long share = Math.min(rights, Math.max(request.amount(), rights / 2));
             return share < 1 ? Delta.EMPTY : counter.given(selfUid, from.uid(), share);
         });
+        return key.shard();
     }
 
     /** Attempts all pending takes, removes those that have finished, and returns their results. */

@@ -40,6 +40,10 @@ final class DurableFlushes {
         }
     }
 
+    boolean isWaiting() {
+        return !deadlinesNanos.isEmpty();
+    }
+
     Optional<Long> oldestRequestId() {
         return deadlinesNanos.keySet().stream().findFirst();
     }

@@ -455,7 +455,7 @@ public final class Replicator {
                 neighbor.nextSummaryNanos = nowNanos;
             }
         } else if (message instanceof ReplicationMessage.RightsRequest rightsRequest) {
-            rights.onRightsRequest(from, rightsRequest);
+            onRightsRequest(neighbor, rightsRequest);
         } else if (message instanceof ReplicationMessage.ContextQuery query) {
             queries.onQuery(neighbor, query, outgoing);
         } else if (message instanceof ReplicationMessage.BatchQuery query) {
@@ -491,9 +491,23 @@ public final class Replicator {
 
     /** Only a node with many neighbors paces its changes, and not while a caller or its shutdown waits for them. */
     private long heldNanos(long nowNanos, Neighbor neighbor) {
-        return CrdtAntiEntropy.isFewEnough(neighbors.size()) || isStopping || quorumRequests.hasFlush()
+        return CrdtAntiEntropy.isFewEnough(neighbors.size()) || isStopping || areChangesAwaited()
                 ? 0
                 : neighbor.queue.heldNanos(nowNanos);
+    }
+
+    /** A take waits for them too, because a donor gives rights only to an account that it has received. */
+    private boolean areChangesAwaited() {
+        return quorumRequests.hasFlush() || durableWriter.pendingFlushes().isWaiting() || rights.isWaiting();
+    }
+
+    /** The rights bypass the pace, because the neighbor would otherwise repeat its request and get more each time. */
+    private void onRightsRequest(Neighbor from, ReplicationMessage.RightsRequest request) {
+        int shard = rights.onRightsRequest(from.node, request);
+        if (!CrdtAntiEntropy.isFewEnough(neighbors.size())) {
+            onLocalWrite(shard);
+            from.queue.pace.release();
+        }
     }
 
     private void sendDueBatches(long nowNanos, Neighbor to, List<AddressedMessage> outgoing) {

@@ -8,9 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.crdt.AWSet;
+import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.Crdts;
 import dev.muster.crdt.Level;
+import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.faults.Delay;
 import dev.muster.faults.link.LinkFaults;
@@ -156,6 +158,51 @@ class RelayTest {
         cluster.node(7).store.counterSlot(COUNTER).add(1);
 
         assertThat(flush(cluster.node(7), Level.STORED).reached()).isEqualTo(1);
+    }
+
+    @Test
+    void a_flush_to_the_store_does_not_wait_for_the_next_batch() {
+        cluster.capabilities = MemberCapabilities.fromRoles(Crdts.roles(List.of("*")));
+        start(12);
+        SimulatedCluster.Node writer = cluster.node(7);
+        slowDownBatches();
+        long startNanos = cluster.network().nowNanos();
+
+        for (int number = 0; number < 4; number++) {
+            DurableSchedule.add(writer, SET, -1 - number);
+            assertThat(flush(writer, Level.STORED).reached()).isEqualTo(1);
+        }
+
+        assertThat(cluster.network().nowNanos() - startNanos).isLessThan(500 * MILLI);
+    }
+
+    @Test
+    void a_transfer_of_rights_does_not_wait_for_the_next_batch() {
+        Key stock = new Key("stock", Key.Type.BOUNDED_COUNTER);
+        start(12);
+        SimulatedCluster.Node donor = cluster.node(3);
+        SimulatedCluster.Node taker = cluster.node(7);
+        donor.store.write(
+                stock.shard(), shard -> BoundedCounter.in(shard, stock).added(donor.id.uid(), 100));
+        slowDownBatches();
+        DurableSchedule.add(donor, SET, -1);
+        DurableSchedule.add(taker, SET, -2);
+        cluster.runFor(50 * MILLI);
+
+        taker.replicator.requestTake(cluster.network().nowNanos(), 1, stock, 1, Duration.ofSeconds(5));
+        cluster.runFor(100 * MILLI);
+
+        assertThat(taker.replicator.drainTakeResults(cluster.network().nowNanos()))
+                .extracting(TakeResult::status)
+                .containsExactly(TakeResult.Status.TAKEN);
+    }
+
+    /** Leaves the members with long gaps between their batches, on a network that is fast again and keeps the order. */
+    private void slowDownBatches() {
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, 60 * MILLI)));
+        writeSteadily(0, 150);
+        cluster.runFor(SECOND);
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, MILLI)));
     }
 
     private List<ReplicationMessage> recordSent(SimulatedCluster.Node member, Class<?> kind) {
