@@ -32,7 +32,8 @@ export async function playTour(current, narrate, showProgress, signal) {
     narrate(panel, sentence);
   };
   const sleep = async (millis) => {
-    for (let left = millis; left > 0; left -= CHECK_MILLIS) {
+    // Counting the timers would outlast the tour's lease in a hidden tab, where each takes a second.
+    for (const endMillis = Date.now() + millis; Date.now() < endMillis; ) {
       await new Promise((resolve) => setTimeout(resolve, CHECK_MILLIS));
       signal.throwIfAborted();
     }

@@ -4,17 +4,26 @@ const [canCut, troubleAt, trouble] = process.argv.slice(2);
 
 let nowMillis = 0;
 Date.now = () => nowMillis;
-globalThis.setTimeout = (callback, millis) => setImmediate(() => callback((nowMillis += millis)));
+const minTimerMillis = trouble === "hidden" ? 1000 : 0; // Browsers slow down the timers of a hidden tab.
+globalThis.setTimeout = (callback, millis) => setImmediate(() => callback((nowMillis += Math.max(millis, minTimerMillis))));
 
 const start = (name) => ({ name, state: "running", hasLease: true });
 let nodes = ["n1", "n2", "n3"].map(start);
 let isStuck = false;
+let renewedMillis = 0;
 
-export const launcher = { canCut: canCut === "true" };
+export const launcher = { canCut: canCut === "true", visits: { sent: 0, acknowledged: 1 } };
 export const listNames = () => "";
 export const write = async () => {};
-export const post = async () => {};
 export const abort = new AbortController();
+
+/** Renews the tour's lease. */
+export async function post() {
+  if (nowMillis - renewedMillis > 15000) {
+    throw new Error("the lease has expired");
+  }
+  renewedMillis = nowMillis;
+}
 
 export async function control(path) {
   const [action, name] = path.split("?")[0].split("/");

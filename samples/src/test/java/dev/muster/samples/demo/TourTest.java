@@ -43,6 +43,11 @@ class TourTest {
         assertThat(play(true, "cut", "takeover")).isEqualTo("failed running running cut");
     }
 
+    @Test
+    void a_tour_in_a_hidden_tab_keeps_its_lease_to_the_end() throws IOException {
+        assertThat(play(false, "none", "hidden")).isEqualTo("ended running running running");
+    }
+
     private String play(boolean canCut, String control, String trouble) throws IOException {
         assumeTrue(Files.isExecutable(NODE), "needs the package nodejs");
         for (String resource : List.of("/demo/tour.js", "/tour/fake-page.js", "/tour/play.js")) {
