@@ -4,9 +4,7 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.RequestRejected;
 import dev.muster.testkit.process.RemoteCall;
 import java.io.Serializable;
 import java.time.Duration;
@@ -29,10 +27,21 @@ record Workload<E extends Entity<E>>(
                     .get();
             return true;
         } catch (ExecutionException failure) {
-            if (failure.getCause() instanceof RequestRejected rejected && rejected.reason() == FailureReason.REJECTED) {
-                return false;
+            if (!(failure.getCause() instanceof EntityException cause)) {
+                throw failure;
             }
-            throw failure.getCause() instanceof EntityException cause ? cause : failure;
+            return switch (cause.reason()) {
+                case REJECTED -> false;
+                case KEY_REUSED ->
+                    throw new IllegalArgumentException(
+                            "request must return an equal request for [" + id + "] each time, because a retry calls it"
+                                    + " again, but the idempotency key [" + key + "] belongs to another one",
+                            cause);
+                // The owner's own node never differs from its clock, so a retry through that node succeeds.
+                case KEY_FROM_THE_FUTURE, KEY_EXPIRED ->
+                    throw new IllegalStateException("the clock of this node differs from that of the owner", cause);
+                default -> throw cause;
+            };
         }
     }
 

@@ -3,7 +3,6 @@ package dev.muster.testkit;
 import dev.muster.faults.FaultPlan;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.EntityFailed;
-import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.testkit.control.RefusedCallException;
@@ -44,10 +43,7 @@ final class WorkloadDriver {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
     /** The exceptions that no fault causes and no retry cures. */
     private static final Set<String> FINAL_FAILURES = Stream.of(
-                    RequestRejected.class,
-                    RequestForgotten.class,
-                    UnserializableMessage.class,
-                    IllegalArgumentException.class)
+                    RequestRejected.class, UnserializableMessage.class, IllegalArgumentException.class)
             .map(Class::getName)
             .collect(Collectors.toUnmodifiableSet());
 

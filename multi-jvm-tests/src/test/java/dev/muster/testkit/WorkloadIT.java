@@ -112,6 +112,25 @@ class WorkloadIT {
         assertThatThrownBy(() -> countVisits(cluster, NO_FAULTS)).hasMessageStartingWith("The entities rejected all");
     }
 
+    @Test
+    @Tag("slow")
+    @ClusterTest(nodes = 2, entities = Counter.class, faults = FaultKind.CLOCK)
+    void a_correct_application_passes_although_a_clock_jumps(Cluster cluster) {
+        countVisits(cluster, FaultPlan.parse("0s clock n1 +2h 4s\n5s clock n2 -2h 4s"));
+    }
+
+    @Test
+    @Tag("extended")
+    @ClusterTest(nodes = 1, entities = Counter.class)
+    void a_request_that_differs_from_its_first_attempt_is_reported_as_a_mistake_of_the_test(Cluster cluster) {
+        cluster.node("n1")
+                .run(node ->
+                        node.entity(Counter.class, "home").once("workload 1-1").await(new Counter.Add(2)));
+
+        assertThatThrownBy(() -> countVisits(cluster, NO_FAULTS))
+                .hasMessageContaining("request must return an equal request for [home] each time");
+    }
+
     private static void countVisits(Cluster cluster, FaultPlan plan) {
         cluster.checkWorkload(
                 plan,
