@@ -11,8 +11,4 @@ import java.util.List;
  * @param marker the join marker if the check has written one, or else an empty string; see {@link ServedStore}
  * @param risks what is unsafe about the store's setup
  */
-public record CheckedStore(String identity, String location, String marker, List<Risk> risks) {
-    public CheckedStore(String identity, String location, String marker) {
-        this(identity, location, marker, List.of());
-    }
-}
+public record CheckedStore(String identity, String location, String marker, List<Risk> risks) {}

@@ -3,6 +3,7 @@ package dev.muster.runtime.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -10,12 +11,11 @@ import org.junit.jupiter.api.Test;
 class PrometheusTextTest {
     @Test
     void metrics_are_written_with_help_type_and_escaped_labels() {
-        String page = new PrometheusText()
-                .gauge("muster_start_seconds", "Start.", 1.25)
-                .counter("muster_drops_total", "Drops.", 3)
-                .gauges("muster_shards", "Shards.", "type", new TreeMap<>(Map.of("a\"b", 2)))
-                .counters("muster_things_total", "Things.", "kind", new TreeMap<>(Map.of("new", 4)))
-                .text();
+        String page = PrometheusText.of(List.of(
+                metric("muster_start_seconds", "Start.", "", Map.of("", 1.25)),
+                metric("muster_drops_total", "Drops.", "", Map.of("", 3.0)),
+                metric("muster_shards", "Shards.", "type", Map.of("a\"b", 2.0)),
+                metric("muster_things_total", "Things.", "kind", Map.of("new", 4.0))));
 
         assertThat(page).isEqualTo("""
                         # HELP muster_start_seconds Start.
@@ -35,11 +35,11 @@ class PrometheusTextTest {
 
     @Test
     void rejects_invalid_metric_names() {
-        assertThatThrownBy(() -> new PrometheusText().counter("muster_drops", "Drops.", 3))
-                .hasMessage("the name of a counter must end in _total, was muster_drops");
-        assertThatThrownBy(() -> new PrometheusText().counters("muster_drops", "Drops.", "kind", new TreeMap<>()))
-                .hasMessage("the name of a counter must end in _total, was muster_drops");
-        assertThatThrownBy(() -> new PrometheusText().gauge("drops", "Drops.", 3))
+        assertThatThrownBy(() -> PrometheusText.of(List.of(metric("drops", "Drops.", "", Map.of("", 3.0)))))
                 .hasMessage("a metric's name must start with muster_ and be in lower case, was drops");
+    }
+
+    private static Metric metric(String name, String help, String label, Map<String, Double> values) {
+        return new Metric(name, help, label, new TreeMap<>(values));
     }
 }

@@ -83,10 +83,6 @@ public final class ShardStopper {
         this.clock = clock;
     }
 
-    public ShardStop.Phase phase() {
-        return stop.phase();
-    }
-
     public void onStopRequested() {
         perform(stop.onStopRequested(clock.getAsLong()));
     }

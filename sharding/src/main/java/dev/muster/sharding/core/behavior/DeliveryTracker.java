@@ -492,11 +492,6 @@ public final class DeliveryTracker {
         return deliveryState;
     }
 
-    /** Drops the delivery state, because it was erased or is about to be read again. */
-    public void clear() {
-        deliveryState = null;
-    }
-
     /** Returns the outbox, or null if the entity has never had an outgoing message. */
     public @Nullable Outbox outbox() {
         return deliveryState == null ? null : deliveryState.outbox();
