@@ -3,7 +3,6 @@ package dev.muster.sharding.pekko;
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 import static scala.jdk.javaapi.CollectionConverters.asScala;
 
-import dev.muster.membership.retry.Backoff;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -26,13 +25,11 @@ import org.apache.pekko.cluster.sharding.ClusterShardingSettings;
 import org.apache.pekko.cluster.sharding.DDataShardCoordinator;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$DomainEvent;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$GetShardHome;
-import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$HostShard;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$Register;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomeAllocated;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomeDeallocated;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomes;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardRegionTerminated;
-import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardStarted;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$StateInitialized$;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$RebalanceWorker$ShardRegionTerminated;
@@ -63,7 +60,7 @@ import scala.runtime.BoxedUnit;
  *   <li>The shards of a leaving node move in groups according to its {@link DrainSchedule}. The shards of a lost node
  *       are reallocated without waiting for requests.
  *   <li>It looks up the regions of new members instead of waiting for their next registration attempt.
- *   <li>Its {@link HandOffWorker}s repeat their messages, and in a large cluster involve only the owner.
+ *   <li>Its {@link HandOffWorker}s repeat their messages.
  *   <li>A read or write of its state that is repeated gets more time; see {@link StateRetries}.
  * </ul>
  *
@@ -73,8 +70,6 @@ import scala.runtime.BoxedUnit;
 final class CoordinatorActor extends DDataShardCoordinator {
     private static final Duration NOTIFY_RETRY_INTERVAL = Duration.ofMillis(100);
     private static final Duration DRAIN_CHECK_INTERVAL = Duration.ofMillis(100);
-    private static final int MAX_REGIONS_IN_HAND_OFF = 8;
-    private static final Backoff HOST_REQUEST_BACKOFF = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(4));
     private static final String REMEMBERED_SHARDS_CHILD = "RememberEntitiesStore";
 
     private final BatchAllocationStrategy allocation;
@@ -90,20 +85,11 @@ final class CoordinatorActor extends DDataShardCoordinator {
     /** Unallocated shards that need a home. */
     private final Set<String> pendingShards = new HashSet<>();
 
-    /** The shards whose hand-off involved only the owner, until the next owner has confirmed that it hosts them. */
-    private final Set<String> unconfirmedShards = new HashSet<>();
-
-    private int hostRequestRepetitions;
-
     private final Map<ActorRef, DrainSchedule> drainSchedules = new HashMap<>();
     /** The allocations that the current write contains in addition to the one that Pekko requested. */
     private Map<String, ActorRef> batch = Map.of();
 
     private enum DrainNextGroup implements NoSerializationVerificationNeeded, DeadLetterSuppression {
-        INSTANCE
-    }
-
-    private enum RepeatHostRequests implements NoSerializationVerificationNeeded, DeadLetterSuppression {
         INSTANCE
     }
 
@@ -171,23 +157,17 @@ final class CoordinatorActor extends DDataShardCoordinator {
 
     @Override
     public PartialFunction<Object, BoxedUnit> active() {
-        PartialFunction<Object, BoxedUnit> inherited = super.active();
         return ReceiveBuilder.create()
                 .match(Product.class, this::isRebalanceTickDuringDrain, tick -> {})
                 .match(ClusterEvent.MemberUp.class, up -> identifyRegion(up.member()))
                 .match(ActorIdentity.class, found -> found.getActorRef().ifPresent(this::registerRegion))
                 .matchEquals(DrainNextGroup.INSTANCE, next -> drainNextGroups())
-                .matchEquals(RepeatHostRequests.INSTANCE, due -> repeatHostRequests())
-                .match(ShardCoordinator$Internal$ShardStarted.class, started -> {
-                    onShardStarted(started.shard());
-                    inherited.apply(started);
-                })
                 .match(RegionLost.class, this::notifyRebalanceWorkers)
                 .match(ShardCoordinator$Internal$StateInitialized$.class, late -> {})
                 .match(ShardRegion.StartEntityAck.class, started -> {})
                 .build()
                 .onMessage()
-                .orElse(inherited);
+                .orElse(super.active());
     }
 
     /**
@@ -213,10 +193,8 @@ final class CoordinatorActor extends DDataShardCoordinator {
             return;
         }
         String type = typeName();
-        scala.collection.immutable.Set<ActorRef> regions = regionsThatForgetHome(owner);
-        if (hasManyRegions()) {
-            unconfirmedShards.add(shard);
-        }
+        scala.collection.immutable.Set<ActorRef> regions =
+                state().regions().keySet().concat(state().regionProxies()).toSet();
         Props worker = Props.create(
                         HandOffWorker.class,
                         () -> new HandOffWorker(type, shard, owner, handOffTimeout, regions, isRebalance))
@@ -225,57 +203,6 @@ final class CoordinatorActor extends DDataShardCoordinator {
         waitingRegions.put(shard, asScala(Set.<ActorRef>of()).toSet());
         rebalanceInProgress_$eq(scala.collection.immutable.Map.from(asScala(waitingRegions)));
         rebalanceWorkers_$eq(rebalanceWorkers().incl(context().actorOf(worker)).toSet());
-    }
-
-    /**
-     * Pekko makes every region forget the home before a shard stops, to keep the order of the messages that they route.
-     * Ours route only locate requests, which are repeated, so in a large cluster only the owner forgets it. The owner
-     * passes on what still reaches it, until {@link #broadcastHomes} has told the others.
-     */
-    private scala.collection.immutable.Set<ActorRef> regionsThatForgetHome(ActorRef owner) {
-        return hasManyRegions()
-                ? asScala(Set.of(owner)).toSet()
-                : state().regions().keySet().concat(state().regionProxies()).toSet();
-    }
-
-    private boolean hasManyRegions() {
-        return state().regions().size() > MAX_REGIONS_IN_HAND_OFF;
-    }
-
-    /**
-     * Asks the owners to host those of the shards that are unconfirmed. An owner that has missed the broadcast still
-     * routes the shard to the former owner, which routes it back, and neither would ever ask the coordinator.
-     */
-    private void requestHosting(Set<String> shards) {
-        List<String> due = shards.stream()
-                .filter(shard -> unconfirmedShards.contains(shard) && hasLastingHome(shard))
-                .toList();
-        due.forEach(
-                shard -> state().shards().apply(shard).tell(new ShardCoordinator$Internal$HostShard(shard), self()));
-        if (!due.isEmpty() && !timers().isTimerActive(RepeatHostRequests.INSTANCE)) {
-            timers().startSingleTimer(
-                            RepeatHostRequests.INSTANCE,
-                            RepeatHostRequests.INSTANCE,
-                            DurationConverters.toScala(HOST_REQUEST_BACKOFF.delay(hostRequestRepetitions)));
-        }
-    }
-
-    private void repeatHostRequests() {
-        hostRequestRepetitions++;
-        requestHosting(unconfirmedShards);
-    }
-
-    /** A request during a hand-off would make the owner start the shard again, beside its next owner. */
-    private boolean hasLastingHome(String shard) {
-        return state().shards().contains(shard)
-                && !rebalanceInProgress().contains(shard)
-                && !gracefulShutdownInProgress().contains(state().shards().apply(shard));
-    }
-
-    private void onShardStarted(String shard) {
-        if (hasLastingHome(shard) && state().shards().apply(shard).equals(sender())) {
-            unconfirmedShards.remove(shard);
-        }
     }
 
     private void identifyRegion(Member member) {
@@ -398,8 +325,6 @@ final class CoordinatorActor extends DDataShardCoordinator {
         homes.put(first.shard(), first.region());
         batch = Map.of();
         broadcastHomes(homes);
-        hostRequestRepetitions = 0;
-        requestHosting(homes.keySet());
         homes.forEach((shard, region) -> {
             if (pendingShards.remove(shard) || state().rememberEntities()) {
                 region.tell(new ShardRegion.StartEntity(shard), self());
@@ -409,7 +334,7 @@ final class CoordinatorActor extends DDataShardCoordinator {
 
     /**
      * Sends the new homes to all regions, which then start their own shards. A region that misses the message requests
-     * a home when it needs it, or reaches the shard through its former owner; see {@link #requestHosting}.
+     * a home when it needs it.
      */
     private void broadcastHomes(Map<String, ActorRef> homes) {
         Map<ActorRef, List<String>> byRegion = new HashMap<>();

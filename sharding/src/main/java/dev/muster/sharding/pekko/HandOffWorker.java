@@ -53,7 +53,7 @@ final class HandOffWorker extends ShardCoordinator.RebalanceWorker {
                         DurationConverters.toScala(REPEAT_BACKOFF.delay(repetitions)));
     }
 
-    /** Waits until the regions have forgotten the shard's home. */
+    /** Waits until every region has forgotten the shard's home. */
     @Override
     public PartialFunction<Object, BoxedUnit> receive() {
         Object begin = new ShardCoordinator$Internal$BeginHandOff(shard);

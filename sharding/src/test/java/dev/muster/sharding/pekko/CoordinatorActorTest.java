@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Props;
@@ -32,7 +31,6 @@ import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$Register;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$RegisterAck;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHome;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardHomes;
-import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardStarted;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$ShardStopped;
 import org.apache.pekko.cluster.sharding.ShardCoordinator$Internal$State;
 import org.apache.pekko.testkit.javadsl.TestKit;
@@ -186,84 +184,6 @@ class CoordinatorActorTest {
         succeed(nextWrite());
 
         assertThat(announcedTo(other)).containsExactly(begin.shard());
-    }
-
-    @Test
-    void a_hand_off_among_many_regions_waits_only_for_the_owner_and_tells_all_the_new_home() {
-        List<TestKit> others =
-                Stream.generate(() -> new TestKit(system)).limit(8).toList();
-        succeed(batch);
-        others.forEach(this::register);
-
-        coordinator.tell(new ShardCoordinator$Internal$GracefulShutdownReq(region.getRef()), region.getRef());
-        String shard =
-                next(region, ShardCoordinator$Internal$BeginHandOff.class).shard();
-        ActorRef handOff = region.getLastSender();
-        handOff.tell(new ShardCoordinator$Internal$BeginHandOffAck(shard), region.getRef());
-        next(region, ShardCoordinator$Internal$HandOff.class);
-        handOff.tell(new ShardCoordinator$Internal$ShardStopped(shard), region.getRef());
-        succeed(nextWrite());
-
-        for (TestKit other : others) {
-            ShardCoordinator$Internal$ShardHomes announced = next(other, ShardCoordinator$Internal$ShardHomes.class);
-            assertThat(asJava(announced.homes()).values())
-                    .flatMap(shards -> asJava(shards))
-                    .containsExactly(shard);
-        }
-    }
-
-    @Test
-    void among_many_regions_a_new_owner_is_asked_to_host_its_shard_until_it_confirms() {
-        TestKit owner = new TestKit(system);
-        String shard = moveShardAmongManyRegionsTo(owner);
-        Object request = new ShardCoordinator$Internal$HostShard(shard);
-
-        // Pekko's own repetition, which covers only one shard of each write, takes ten seconds.
-        for (int count = 0; count < 3; count++) {
-            owner.fishForMessage(Duration.ofSeconds(8), request.toString(), request::equals);
-        }
-        coordinator.tell(new ShardCoordinator$Internal$ShardStarted(shard), owner.getRef());
-        awaitCoordinator(owner, shard);
-
-        owner.expectNoMessage(Duration.ofSeconds(2));
-    }
-
-    @Test
-    void a_new_owner_is_not_asked_to_host_a_shard_whose_next_hand_off_has_begun() {
-        TestKit owner = new TestKit(system);
-        String shard = moveShardAmongManyRegionsTo(owner);
-
-        coordinator.tell(new ShardCoordinator$Internal$GracefulShutdownReq(owner.getRef()), owner.getRef());
-        Object begin = next(owner, ShardCoordinator$Internal$BeginHandOff.class);
-
-        assertThat(begin).isEqualTo(new ShardCoordinator$Internal$BeginHandOff(shard));
-        assertThat(owner.receiveN(2, PATIENCE)).containsOnly(begin);
-    }
-
-    /** The other regions are shutting down, so that the shard has only one possible home. */
-    private String moveShardAmongManyRegionsTo(TestKit owner) {
-        succeed(batch);
-        register(owner);
-        for (int count = 0; count < 7; count++) {
-            TestKit other = new TestKit(system);
-            register(other);
-            coordinator.tell(new ShardCoordinator$Internal$GracefulShutdownReq(other.getRef()), other.getRef());
-        }
-        coordinator.tell(new ShardCoordinator$Internal$GracefulShutdownReq(region.getRef()), region.getRef());
-        String shard =
-                next(region, ShardCoordinator$Internal$BeginHandOff.class).shard();
-        ActorRef handOff = region.getLastSender();
-        handOff.tell(new ShardCoordinator$Internal$BeginHandOffAck(shard), region.getRef());
-        next(region, ShardCoordinator$Internal$HandOff.class);
-        handOff.tell(new ShardCoordinator$Internal$ShardStopped(shard), region.getRef());
-        succeed(nextWrite());
-        return shard;
-    }
-
-    /** Consumes all that the coordinator has sent to the host so far. */
-    private void awaitCoordinator(TestKit host, String shard) {
-        coordinator.tell(new ShardCoordinator$Internal$GetShardHome(shard), host.getRef());
-        next(host, ShardCoordinator$Internal$ShardHome.class);
     }
 
     private Replicator.Get<?> start() {
