@@ -162,7 +162,8 @@ final class CrdtAntiEntropy {
         if (memberFactor > 1 && budgetUsedUntilNanos - nowNanos < summaryIntervalNanos) {
             neighborInTurn = neighbors.stream()
                     .filter(neighbor -> isDue(nowNanos, neighbor) && !isExempt(neighbor))
-                    .min(Comparator.comparingLong(neighbor -> neighbor.nextSummaryNanos - nowNanos))
+                    .min(Comparator.comparing((Neighbor neighbor) -> !isKnownToDisagree(neighbor))
+                            .thenComparingLong(neighbor -> neighbor.nextSummaryNanos - nowNanos))
                     .orElse(null);
         }
     }
@@ -170,6 +171,11 @@ final class CrdtAntiEntropy {
     private boolean isDue(long nowNanos, Neighbor neighbor) {
         return nowNanos - neighbor.nextSummaryNanos >= 0
                 && (neighbor.isPeer || neighbor.awaitsSummary || (needsAgreement() && !agreement.isInSync(neighbor)));
+    }
+
+    /** Such a peer may have the last writes of a departed member, which nobody sends unasked. */
+    private boolean isKnownToDisagree(Neighbor neighbor) {
+        return neighbor.isPeer && neighbor.reportedDepartedHash != null && !agreement.isInSync(neighbor);
     }
 
     /** Answers need no budget, and neither does the agreement of a node for which others wait. */
@@ -184,8 +190,8 @@ final class CrdtAntiEntropy {
      */
     void tick(long nowNanos, Neighbor neighbor, boolean isRestoring, List<AddressedMessage> outgoing) {
         if (neighbor.equals(neighborInTurn)) {
-            budgetUsedUntilNanos +=
-                    Math.max(summaryIntervalNanos / SUMMARIES_PER_INTERVAL, 2 * neighbor.queue.pace.gapNanos());
+            budgetUsedUntilNanos += Math.max(
+                    summaryIntervalNanos / SUMMARIES_PER_INTERVAL, 2 * neighbor.queue.pace.currentGapNanos(nowNanos));
         } else if (!isDue(nowNanos, neighbor) || !isExempt(neighbor)) {
             return;
         }
@@ -245,10 +251,14 @@ final class CrdtAntiEntropy {
             from.mismatchRounds = 0;
             from.hasSentShardHashes = false;
             scheduleNextSummary(nowNanos, from, false);
-        } else if (!from.mayDiffer) {
+        } else if (!from.mayDiffer && (isAgreed || memberFactor == 1)) {
             from.markMayDiffer();
             from.nextSummaryNanos = nowNanos + recheckNanos;
         } else if (nowNanos - from.nextShardHashesNanos >= 0) {
+            if (!isAgreed && memberFactor > 1) {
+                from.markMayDiffer();
+                from.nextSummaryNanos = nowNanos;
+            }
             from.nextShardHashesNanos = nowNanos + summaryBackoff.delayNanos(++from.mismatchRounds) / 2;
             List<Long> hashes =
                     shards.stream().map(shard -> shard.hash(summary.salt())).toList();

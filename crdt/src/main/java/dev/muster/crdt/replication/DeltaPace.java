@@ -43,12 +43,12 @@ final class DeltaPace {
 
     /** Lets the next batch go at once. */
     void release() {
-        lastBatchNanos -= maxGapNanos;
+        lastBatchNanos -= gapNanos;
     }
 
-    /** Returns the time between two batches. */
-    long gapNanos() {
-        return gapNanos;
+    /** Returns the time between two batches, or 0 if none has been sent lately, so that the delay is unknown. */
+    long currentGapNanos(long nowNanos) {
+        return nowNanos - lastBatchNanos < 2 * maxGapNanos ? gapNanos : 0;
     }
 
     /** Returns the time until the next batch may be sent, or 0. */

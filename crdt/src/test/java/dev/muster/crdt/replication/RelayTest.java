@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates clusters large enough that members relay changes for each other. */
 @Tag("extended")
@@ -203,6 +205,29 @@ class RelayTest {
         writeSteadily(0, 150);
         cluster.runFor(SECOND);
         cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, MILLI)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {12, 32})
+    void the_last_write_of_a_crashed_member_spreads_from_the_one_member_that_has_it(int nodes) {
+        start(nodes);
+        cluster.faults(LinkFaults.quiet().withDelay(Delay.between(MILLI, 20 * MILLI)));
+        writeSteadily(0, 100);
+        cluster.runFor(3 * SECOND);
+        SimulatedCluster.Node writer = cluster.node(nodes - 1);
+        cluster.receiving = (at, message) -> message instanceof ReplicationMessage.Deltas
+                        && at.sender.equals(writer.id)
+                        && !at.equals(cluster.node(3))
+                ? new ReplicationMessage.Ack(0)
+                : message;
+
+        DurableSchedule.add(writer, SET, 100);
+        cluster.runFor(100 * MILLI);
+        cluster.crash(nodes - 1);
+        cluster.runFor(5 * SECOND); // The members hear of the crash after one to two seconds.
+
+        assertThat(cluster.all())
+                .allMatch(node -> DurableSchedule.set(node, SET).size() == 101);
     }
 
     private List<ReplicationMessage> recordSent(SimulatedCluster.Node member, Class<?> kind) {
