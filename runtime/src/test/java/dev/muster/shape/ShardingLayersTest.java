@@ -25,7 +25,7 @@ class ShardingLayersTest {
             classfile:
             pekko:                   classfile
             foundation.schema:
-            foundation.codec:        classfile foundation.schema
+            foundation.codec:        classfile foundation.schema spi.Redaction
             foundation.protocol:     spi foundation.codec foundation.schema
             foundation.json:         foundation.codec foundation.schema
             foundation.memory:       foundation.codec foundation.protocol

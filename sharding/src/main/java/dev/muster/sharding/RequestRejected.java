@@ -25,11 +25,12 @@ public final class RequestRejected extends EntityException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * A workflow appends its status to a rejection, and the status may quote the exception of a failed step. It is
+     * A workflow appends its status to a rejection, or why it cannot store a signal. Both may quote an exception. They are
      * recognized here and not when a reply is decoded, because applications pass such a reason on in their own
      * rejections.
      */
-    private static final Pattern APPENDED_WORKFLOW_STATUS = Pattern.compile(": WorkflowStatus\\[phase=[A-Z]+, step=");
+    private static final Pattern APPENDED_BY_WORKFLOW =
+            Pattern.compile(": WorkflowStatus\\[phase=[A-Z]+, step=|(?<=] cannot store the signal) for \\[");
 
     private final @Nullable String code;
 
@@ -84,7 +85,7 @@ public final class RequestRejected extends EntityException {
         if (reason == null) {
             return "The request was rejected.";
         }
-        Matcher status = APPENDED_WORKFLOW_STATUS.matcher(reason);
-        return status.find() ? reason.substring(0, status.start()) : reason;
+        Matcher appended = APPENDED_BY_WORKFLOW.matcher(reason);
+        return appended.find() ? reason.substring(0, appended.start()) : reason;
     }
 }

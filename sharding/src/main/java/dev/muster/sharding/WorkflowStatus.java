@@ -11,7 +11,8 @@ import java.time.Instant;
  *     end
  * @param since when the workflow reached that step, or when it finished
  * @param reason the last failure at this step, or else the reason why the workflow was aborted; empty if nothing has
- *     failed. While a call waits for a rate limit, the text names that limit first
+ *     failed. While a call waits for a rate limit, the text names that limit first. It can quote an exception, so the
+ *     HTTP API and the JSON of pages have only the reason of an undone workflow, and only if it quotes none
  */
 @Wire("Workflow.Status")
 public record WorkflowStatus(Phase phase, String step, Instant since, String reason) {

@@ -238,7 +238,9 @@ class WorkflowOnNodeTest {
         quote.await(Scripted.start(new Scripted.Plan("")));
 
         assertThatThrownBy(() -> quote.await(new Scripted.Note("\uD83D")))
-                .isInstanceOf(RequestRejected.class)
+                .isInstanceOfSatisfying(
+                        RequestRejected.class,
+                        rejected -> assertThat(rejected.safeMessage()).endsWith("cannot store the signal"))
                 .hasMessageContaining("cannot store the signal for [note]");
         assertThatThrownBy(() -> quote.await(Scripted.start(new Scripted.Plan("\uD83D"))))
                 .isInstanceOf(RequestRejected.class)

@@ -11,9 +11,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.runtime.api.ShopApi.Purchase;
 import dev.muster.runtime.api.ShopApi.Till;
+import dev.muster.runtime.web.Json;
 import dev.muster.runtime.web.ServerSentEvent;
 import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.sharding.foundation.memory.MemoryBudget;
 import dev.muster.sharding.foundation.memory.MemoryUse;
@@ -254,6 +257,25 @@ class ApiCallsTest {
 
         assertThat(assertProblem(post(api, "Purchase/twice/Approve", "{'by':'bob'}"), ProblemType.REJECTED))
                 .doesNotContain("reason=");
+    }
+
+    @Test
+    void only_callers_in_the_cluster_see_the_exception_of_a_step() {
+        String plan = "{'cents':" + Purchase.BROKEN_CENTS + "}";
+        post(api, "Purchase/broken/Start", plan);
+        List<String> events = watch("Purchase/broken/GetStatus", "");
+
+        post(api, "Purchase/broken/Approve", "{'by':'ann'}");
+
+        await().atMost(PATIENCE).until(() -> events.stream().anyMatch(event -> event.contains("STUCK")));
+        WorkflowStatus status = shop.node.entity(Purchase.class, "broken").await(Purchase.status());
+        assertThat(status.reason()).contains("secret");
+        assertThat(List.of(
+                        events.toString(),
+                        bodyOf(post(api, "Purchase/broken/GetStatus", "")).toString(),
+                        bodyOf(post(api, "Purchase/broken/Start", plan)).toString(),
+                        Json.of(List.of(status))))
+                .allSatisfy(json -> assertThat(json).contains("STUCK").doesNotContain("secret"));
     }
 
     @Test

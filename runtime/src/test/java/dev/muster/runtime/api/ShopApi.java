@@ -132,12 +132,20 @@ final class ShopApi implements AutoCloseable {
     }
 
     static final class Purchase extends Workflow<Purchase, Purchase.Plan> {
+        static final long BROKEN_CENTS = 4711;
+
         record Plan(long cents) {}
 
         record Approve(String by) implements Request<Purchase, Void> {}
 
         Purchase() {
             waitFor("approval", Approve.class);
+            step("check", plan -> {
+                if (plan.cents() == BROKEN_CENTS) {
+                    throw new IllegalStateException("secret");
+                }
+                return nothing();
+            });
         }
     }
 

@@ -201,7 +201,7 @@ final class TransitionWriter<P> {
                 .createChildEndedRequest(
                         context.name().id(),
                         status.phase() == WorkflowStatus.Phase.UNDONE,
-                        status.reason(),
+                        after.progress().undoBecause(),
                         code,
                         code.isEmpty() ? 0 : after.rejectionTextOffset());
         Request<?, ?> report = withCode.apply(after.rejectionCode());

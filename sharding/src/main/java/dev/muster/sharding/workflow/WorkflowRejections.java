@@ -7,6 +7,7 @@ import dev.muster.sharding.core.behavior.BehaviorOutput;
 import dev.muster.sharding.foundation.request.EncodedReply;
 import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.foundation.request.FailureCodec;
+import dev.muster.sharding.spi.Redaction;
 import dev.muster.sharding.spi.WorkflowRuntime;
 import dev.muster.sharding.workflow.saga.WorkflowState;
 
@@ -55,6 +56,6 @@ final class WorkflowRejections {
         WorkflowState.Rejection rejection = state.rejection();
         return rejection != null && rejection.reason().equals(state.progress().undoBecause())
                 ? new BehaviorOutput.Reject(rejection.code(), rejection.text(), true)
-                : new BehaviorOutput.Reject(UNDONE, "The workflow did not complete, and has been undone.", true);
+                : new BehaviorOutput.Reject(UNDONE, Redaction.UNDONE, true);
     }
 }

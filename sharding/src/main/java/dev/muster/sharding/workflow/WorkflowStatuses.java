@@ -1,8 +1,10 @@
 package dev.muster.sharding.workflow;
 
+import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.WorkflowDetails;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.WorkflowStatus.Phase;
+import dev.muster.sharding.spi.Redaction;
 import dev.muster.sharding.workflow.saga.AwaitedInput;
 import dev.muster.sharding.workflow.saga.FanOutState;
 import dev.muster.sharding.workflow.saga.NextStep;
@@ -48,7 +50,21 @@ public final class WorkflowStatuses {
         if (status.phase() == Phase.RUNNING && state.activities().allMatch(SagaProgress::waitsForLimit)) {
             return new WorkflowStatus(Phase.WAITING, status.step(), status.since(), status.reason());
         }
+        if (status.phase() == Phase.UNDONE && !isWrittenForCaller(status.reason(), state)) {
+            return new WorkflowStatus(
+                    Phase.UNDONE, status.step(), status.since(), Redaction.markInternal(status.reason()));
+        }
         return status;
+    }
+
+    /** Returns whether the state proves that a reason is the application's rejection, a deadline or the text of an undo. */
+    private static boolean isWrittenForCaller(String reason, WorkflowState<?> state) {
+        SagaHistory.Failure failure = state.historyOrEmpty().failure();
+        return failure != null
+                && failure.reason().equals(reason)
+                && (failure.cause() == Cause.TIMED_OUT
+                        || failure.cause() == Cause.REQUESTED
+                        || !state.rejectionCode().isEmpty());
     }
 
     private static WorkflowStatus statusOf(SagaProgress progress) {

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.ser.PropertyWriter;
 import com.fasterxml.jackson.databind.ser.impl.SimpleBeanPropertyFilter;
 import com.fasterxml.jackson.databind.ser.impl.SimpleFilterProvider;
 import com.fasterxml.jackson.databind.ser.std.MapProperty;
+import dev.muster.sharding.spi.Redaction;
 import org.jspecify.annotations.Nullable;
 
 /** Leaves out what is not among the {@link ExposedProperties} while one value is written. Not thread safe. */
@@ -37,7 +38,8 @@ final class ExposureFilter extends SimpleBeanPropertyFilter {
                 : ExposedProperties.of(owner.getClass(), direction).enter(property.getName(), outer);
         if (inner != null) {
             current = inner;
-            property.serializeAsField(owner, json, provider);
+            Object visible = direction == JsonDirection.REPLY ? Redaction.redact(owner) : owner;
+            property.serializeAsField(visible, json, provider);
             current = outer;
         }
     }
