@@ -24,6 +24,7 @@ class WorkflowReleasesTest {
     private final Service bank = new Service();
     private final Service refunds = new Service();
     private boolean isNew;
+    private boolean isRemovalDeclared;
 
     private static WorkflowStep<Plan, Void> marking(Scripted workflow, String name) {
         return workflow.idle(name).keep((plan, none) -> plan.plus(name));
@@ -187,6 +188,86 @@ class WorkflowReleasesTest {
 
         assertThat(flow.position()).isEqualTo("DONE");
         assertThat(flow.text()).isEqualTo("order");
+    }
+
+    /** Completes a charge that only the first release can refund, and undoes the workflow in the second one. */
+    private Harness undoingWithoutTheRefund(String shape) {
+        Harness flow = new Harness(w -> {
+            switch (shape) {
+                case "step" -> refundable(w, w.calling("pay", bank));
+                case "branch" -> w.parallel("pay", refundable(w, w.branch("card", plan -> w.call(bank::call))));
+                default -> {
+                    ForEachStep<Plan, String, String> items =
+                            w.forEach("pay", plan -> List.of("card"), item -> item, (plan, item) -> w.call(bank::call));
+                    if (!isNew) {
+                        items.undo((plan, item) -> w.call(refunds::call));
+                    }
+                }
+            }
+            w.waitFor("review", Note.class);
+        });
+        bank.last().complete("paid");
+        flow.kit.advance(ofSeconds(1));
+        switchRelease(flow);
+        flow.kit.ask(Scripted.undo("canceled"));
+        return flow;
+    }
+
+    private WorkflowStep<Plan, String> refundable(Scripted workflow, WorkflowStep<Plan, String> step) {
+        if (!isNew) {
+            return step.undo(plan -> workflow.call(refunds::call));
+        }
+        return isRemovalDeclared ? step.undo(plan -> workflow.nothing()) : step;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"step", "branch", "item"})
+    void a_removed_undo_makes_the_workflow_stuck_until_it_is_restored(String shape) {
+        Harness flow = undoingWithoutTheRefund(shape);
+        assertThat(flow.position()).isEqualTo("STUCK pay");
+        assertThat(flow.status().reason()).contains("has no undo for [pay", "undo(plan -> nothing())");
+
+        switchRelease(flow);
+        flow.kit.ask(Scripted.retry());
+        refunds.last().complete("refunded");
+        flow.kit.advance(ofSeconds(1));
+
+        assertThat(flow.position()).isEqualTo("UNDONE");
+        assertThat(refunds.keys).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"step", "branch", "item"})
+    void an_operator_can_skip_a_removed_undo(String shape) {
+        Harness flow = undoingWithoutTheRefund(shape);
+
+        flow.kit.ask(Scripted.skip("pay"));
+
+        assertThat(flow.position()).isEqualTo("UNDONE");
+    }
+
+    @Test
+    void an_undo_that_does_nothing_declares_the_removal() {
+        isRemovalDeclared = true;
+
+        Harness flow = undoingWithoutTheRefund("step");
+
+        assertThat(flow.position()).isEqualTo("UNDONE");
+    }
+
+    @Test
+    void a_step_that_completes_after_the_removal_of_its_undo_needs_none() {
+        Harness flow = new Harness(w -> {
+            refundable(w, w.calling("pay", bank));
+            w.waitFor("review", Note.class);
+        });
+        switchRelease(flow);
+        bank.last().complete("paid");
+        flow.kit.advance(ofSeconds(1));
+
+        flow.kit.ask(Scripted.undo("canceled"));
+
+        assertThat(flow.position()).isEqualTo("UNDONE");
     }
 
     @Test

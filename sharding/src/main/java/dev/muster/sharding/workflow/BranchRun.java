@@ -37,7 +37,11 @@ final class BranchRun<P> extends StepRun<P> {
     private int rejectionTextOffset;
 
     /** The step to which a branch belongs. Its turn tells the branches of different steps and passes apart. */
-    record Owner<P>(MainRun<P> main, String step, int turn, int pass, List<String> keys) {}
+    record Owner<P>(MainRun<P> main, String step, int turn, int pass, List<String> keys) {
+        boolean hadUndo(int index) {
+            return main.saga().hadUndo(step, keys.get(index));
+        }
+    }
 
     BranchRun(Owner<P> owner, ActiveBranch stored, StepDefinition<P, ?> definition, Decisions decisions) {
         super(new Saga(
@@ -55,7 +59,7 @@ final class BranchRun<P> extends StepRun<P> {
         StepPolicy declared = definition.toPolicy();
         return new StepPolicy(
                 pathOf(owner.step(), owner.keys().get(stored.index())),
-                declared.hasCompensation() || !stored.childType().isEmpty(),
+                declared.hasCompensation() || !stored.childType().isEmpty() || owner.hadUndo(stored.index()),
                 declared.maxAttempts(),
                 declared.firstBackoffMillis(),
                 declared.canUndoUnknownOutcome(),

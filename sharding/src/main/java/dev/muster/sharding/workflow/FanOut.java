@@ -108,8 +108,14 @@ final class FanOut<P> {
     }
 
     private void recordIfStanding(CompletedBranch branch) {
-        if (saga.canContinue() && branch.childType().isEmpty()) {
-            transition.standingBranches().record(owner.step(), owner.keys().get(branch.index()));
+        if (!saga.canContinue() || !branch.childType().isEmpty()) {
+            return;
+        }
+        String key = owner.keys().get(branch.index());
+        if (owner.hadUndo(branch.index())) {
+            transition.standingBranches().onCompensated(owner.step(), key);
+        } else {
+            transition.standingBranches().record(owner.step(), key);
         }
     }
 

@@ -58,6 +58,10 @@ final class StandingBranches<P> {
         }
     }
 
+    void onCompensated(String step, String key) {
+        branchesOf(step).remove(key);
+    }
+
     void recordPartlyDone(String step, String key) {
         branchesOf(step).put(PARTLY_DONE + key, false);
     }

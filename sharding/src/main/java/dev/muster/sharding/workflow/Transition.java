@@ -436,6 +436,8 @@ final class Transition<P> {
         advance();
         Saga saga = main.saga();
         saga.abandonedSteps().forEach(standingBranches::clear);
+        main.progress().done().forEach(this::recordUndos);
+        saga.flow().fanOuts().keySet().forEach(this::recordUndos);
         SagaProgress next = main.progress();
         boolean hasNewFailure = next.turn() != main.previous().turn()
                 || next.failures() > main.previous().failures();
@@ -454,6 +456,21 @@ final class Transition<P> {
                 .withRejection(rejectionCode, rejectionTextOffset)
                 .withOrigin(context.inheritedOrigin());
         return new TransitionWriter<>(this, after).prepareWrite();
+    }
+
+    /** Every write does this for all steps that have taken effect, because an earlier version of Muster records nothing. */
+    private void recordUndos(String name) {
+        StepDefinition<P, ?> step = context.definition().find(name);
+        if (step == null || !step.hasCompensation()) {
+            return;
+        }
+        if (step.branches() instanceof ParallelBranches<P> parallel) {
+            parallel.declared().stream()
+                    .filter(StepDefinition::hasCompensation)
+                    .forEach(branch -> main.saga().recordUndo(name, branch.name()));
+        } else {
+            main.saga().recordUndo(name, "");
+        }
     }
 
     /** A signal counts for one pass, so one that {@code keep} has failed on is dropped when its step ends otherwise. */
@@ -556,9 +573,14 @@ final class Transition<P> {
         if (run instanceof BranchRun<P> branch && branch.isCompensatedByChild()) {
             return new StepAction.UndoChild();
         }
-        if (!step.hasCompensation() && main.saga().canContinue()) {
-            throw new IllegalStateException("this release has no undo for [" + step.name()
-                    + "], which has to be compensated before its failure transition is taken");
+        String branchKey = run instanceof BranchRun<P> branch ? branch.key() : "";
+        if (!step.hasCompensation()
+                && (main.saga().canContinue()
+                        || main.saga().hadUndo(main.progress().step(), branchKey))) {
+            throw new IllegalStateException(
+                    "this release has no undo for [" + run.progress().step()
+                            + "], which has to be compensated; restore the undo, declare undo(plan -> nothing()) if nothing has"
+                            + " to be reversed, or reverse the step yourself and skip it");
         }
         SagaHistory.Failure failure =
                 Objects.requireNonNullElse(compensatedFailure(), main.saga().failure());

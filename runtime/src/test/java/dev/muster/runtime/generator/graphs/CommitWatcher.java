@@ -199,9 +199,10 @@ final class CommitWatcher {
         // One for each of the three shared types, and a further one for each waiting step.
         long maxEarlySignals =
                 3 + steps.stream().filter(step -> !step.signals.isEmpty()).count();
+        int maxUndoMarks = steps.stream().mapToInt(step -> step.tasks.size()).sum();
         ledger.require(
                 state.progress().done().size() <= steps.size() + 1
-                        && state.progress().early().size() <= steps.size()
+                        && state.progress().early().size() <= steps.size() + maxUndoMarks
                         && state.flowOrEmpty().passes().size() <= steps.size() + 1
                         && state.flowOrEmpty().earlySignals().size() <= maxEarlySignals
                         && state.flowOrEmpty().fanOuts().size() <= steps.size()

@@ -53,6 +53,9 @@ public final class Saga {
     /** Shorter than the default retention of idempotency keys, so that an entity still recognizes the next attempt. */
     public static final Duration MAX_BACKOFF = Duration.ofMinutes(30);
 
+    /** Begins the marks of {@link #recordUndo}. It is part of the storage format. */
+    private static final String UNDO_MARK = "\0undo ";
+
     private final StepGraph graph;
     private SagaPhase phase;
     private String step;
@@ -168,7 +171,7 @@ public final class Saga {
     /** Replaces the flow state after a change to its branches, signals or parent. */
     public void setFlow(FlowState newFlow) {
         flow = newFlow;
-        dropBranchesIfFinal();
+        dropUndoDataIfFinal();
     }
 
     public RouteState route() {
@@ -771,15 +774,38 @@ public final class Saga {
         return steps;
     }
 
+    /**
+     * Records that a step which has taken effect declares a compensation, so that a later release cannot drop it silently.
+     *
+     * @param branchKey the name of a branch of a {@code parallel} step; empty for any other step and all its items
+     */
+    public void recordUndo(String stepName, String branchKey) {
+        if (!isFinal() && !hadUndo(stepName, branchKey)) {
+            stepsWithPendingResult.add(undoMark(stepName, branchKey));
+        }
+    }
+
+    /** Returns whether this release or an earlier one has {@linkplain #recordUndo recorded} a compensation. */
+    public boolean hadUndo(String stepName, String branchKey) {
+        return !stepsWithPendingResult.isEmpty()
+                && (stepsWithPendingResult.contains(undoMark(stepName, ""))
+                        || stepsWithPendingResult.contains(undoMark(stepName, branchKey)));
+    }
+
+    private static String undoMark(String stepName, String branchKey) {
+        return UNDO_MARK + stepName + "\0" + branchKey;
+    }
+
     private boolean hasCompensation(String stepName) {
         StepPolicy policy = graph.find(stepName);
         FanOutState fanOut = flow.fanOuts().get(stepName);
         if (fanOut == null) {
-            return policy != null && policy.hasCompensation();
+            return policy != null && (policy.hasCompensation() || hadUndo(stepName, ""));
         }
         return fanOut.completed().stream()
                 .anyMatch(branch -> !branch.childType().isEmpty()
-                        || mayDeclareCompensation(policy, fanOut.keys().get(branch.index())));
+                        || mayDeclareCompensation(policy, fanOut.keys().get(branch.index()))
+                        || hadUndo(stepName, fanOut.keys().get(branch.index())));
     }
 
     /** A step or branch that this release lacks may have had a compensation, which must not be dropped silently. */
@@ -808,12 +834,17 @@ public final class Saga {
         phase = finalPhase;
         awaited = AwaitedInput.NONE;
         addHistoryEntry(finalPhase == SagaPhase.DONE ? "done" : "undone", nowMillis);
-        dropBranchesIfFinal();
+        dropUndoDataIfFinal();
     }
 
-    private void dropBranchesIfFinal() {
-        if (phase == SagaPhase.UNDONE || (phase == SagaPhase.DONE && !flow.isHeldByParent())) {
+    private boolean isFinal() {
+        return phase == SagaPhase.UNDONE || (phase == SagaPhase.DONE && !flow.isHeldByParent());
+    }
+
+    private void dropUndoDataIfFinal() {
+        if (isFinal()) {
             flow = flow.withoutFanOuts();
+            stepsWithPendingResult.removeIf(entry -> entry.startsWith(UNDO_MARK));
         }
     }
 

@@ -20,7 +20,8 @@ import java.util.List;
  * @param undoBecause the reason why the workflow was aborted; empty if it has not been
  * @param done the steps that have completed and have not been compensated, in order
  * @param early the steps whose signal or result has arrived although they have not completed. A later step in this list
- *     completes as soon as it is reached. For the current step, see {@link #hasUnstoredResult}
+ *     completes as soon as it is reached. For the current step, see {@link #hasUnstoredResult}. It also has the marks of
+ *     {@link Saga#recordUndo}, because an earlier version of Muster copies them unchanged in every phase
  */
 @Wire("Workflow.Progress")
 public record SagaProgress(
