@@ -129,7 +129,13 @@ abstract class GraphWorkflow<W extends GraphWorkflow<W>> extends Workflow<W, Gra
                         step.name, signalClass(step.signals.keySet().iterator().next()));
                 addEdges(step, step.keepsSignal ? wait.keep((plan, signal) -> keepSignal(plan, step, signal)) : wait);
             }
-            case WAIT_FOR_ANY -> addEdges(step, declareWaitForAny(step));
+            case WAIT_FOR_ANY -> {
+                WorkflowStep<Plan, ?> wait = declareWaitForAny(step);
+                addEdges(step, wait);
+                if ((step.isConditional || step.isRetired) && step.next == null && !step.signals.containsValue(null)) {
+                    wait.next(Graph.successorOf(ledger.graphOf(level).stepsOf(release), step));
+                }
+            }
             case CHOICE, LOOP_END -> choose(step.name, plan -> decide(plan, step), step.targets.toArray(String[]::new));
             case COUNTER ->
                 step(step.name, plan -> plan.pass() < step.passLimit ? nothing() : refuse("too many passes"))
