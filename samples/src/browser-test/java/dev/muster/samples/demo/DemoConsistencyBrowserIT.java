@@ -324,13 +324,15 @@ class DemoConsistencyBrowserIT {
         assertThat(page.locator("#step")).hasText("Step " + step + " of 11");
     }
 
+    /** Finds the member by its address, because its name comes from presence, which hides an unreachable node. */
     private static void awaitMemberOfN1(String name, Predicate<Optional<Boolean>> hasReachability) {
+        String address = demo.process(name).addresses().orElseThrow().cluster();
         await().atMost(PATIENCE)
                 .until(() -> demo.cluster
                         .client(demo.process("n1"))
                         .fetchState()
                         .filter(state -> hasReachability.test(state.members().stream()
-                                .filter(member -> member.name().equals(name))
+                                .filter(member -> member.address().equals(address))
                                 .map(DemoState.MemberView::reachable)
                                 .findFirst()))
                         .isPresent());
