@@ -68,7 +68,7 @@ final class CrdtGarbageCollector {
     /** Whether all members were in sync at the last check, with a stable membership that has not changed since. */
     private boolean areDeparturesFinal;
 
-    /** Whether a member has departed since the departures were last final. */
+    /** Whether a member has departed since the members last agreed on who has departed. */
     private boolean hasNewDeparture;
 
     /** The departed hash at the time when the settled replicas were last published. */

@@ -246,7 +246,7 @@ final class SendQueue {
         }
     }
 
-    /** Returns for how long the {@link DeltaPace} holds back the pending changes. It holds back no repair. */
+    /** Returns how long the pending changes must wait for the {@link DeltaPace}, or 0 during a repair. */
     long heldNanos(long nowNanos) {
         boolean isRepairing = !transfers.isEmpty() || !shardsToSweep.isEmpty();
         return isRepairing || pendingByShard.isEmpty() ? 0 : pace.waitNanos(nowNanos);

@@ -40,7 +40,7 @@ final class FormationStateReporter {
         this.voter = voter;
     }
 
-    /** Every member handles each change, so a large cluster does not hear of brief lapses, which overload causes in all. */
+    /** A large cluster is not told of a brief lapse, because overload causes one on every node at once. */
     void setHasLease(long nowNanos, boolean hasLease) {
         if (hasLease) {
             lease = AdvertisedState.LeaseStatus.VALID;

@@ -346,8 +346,8 @@ public final class Swim {
 
     /**
      * In a large cluster, news of joiners and metadata gets one round per protocol period, so that the changes of many
-     * nodes share packets. Only a change of status races against a timeout, and a node that is slow itself spreads even
-     * that less often.
+     * nodes share packets. A change of status is urgent, because it must arrive before a timeout, so it waits only if
+     * this node is slow itself.
      */
     private boolean mayGossipWait(long nowNanos) {
         Long changeNanos = state.lastStatusChangeNanos;

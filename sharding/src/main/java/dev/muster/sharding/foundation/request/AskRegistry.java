@@ -64,7 +64,7 @@ public final class AskRegistry implements Extension {
     /** The longest time that a completed ask, and thus its reply, stays referenced. */
     private static final Duration FULL_SCAN_PERIOD = Duration.ofSeconds(1);
 
-    /** So few asks are scanned in every sweep, which lets the timer rest as soon as they have completed. */
+    /** Up to this many asks are all checked in every sweep, so that the timer stops soon after they complete. */
     private static final int MAX_ASKS_SCANNED_ALWAYS = 16;
 
     /** A completed ask keeps its reply in memory, so this much of large replies brings the next full scan forward. */

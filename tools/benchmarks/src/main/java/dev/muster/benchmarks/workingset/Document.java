@@ -12,7 +12,7 @@ public final class Document extends DurableEntity<Document, Document.Text> {
     /** Replaces all lines, and returns the new version. */
     public record Edit(int lines) implements Request<Document, Long> {}
 
-    /** Returns the version that the last line names. */
+    /** Returns the version that wrote the document's last line. */
     public record Read() implements Request<Document, Long> {}
 
     /** The state. Each line begins with the version that wrote it. */
