@@ -58,6 +58,11 @@ final class LifecycleOutputs implements Conditions {
     }
 
     @Override
+    public boolean hasOnPassivate() {
+        return false;
+    }
+
+    @Override
     public boolean hasLease() {
         return world.hosts.get(activation.node).leased;
     }

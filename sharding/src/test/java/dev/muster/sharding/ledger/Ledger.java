@@ -145,6 +145,9 @@ final class Ledger implements RoutedCluster.Observer {
 
     void duringPassivation(EntityName entity, RoutedNode node, Runnable callback) {
         note(() -> node + " passivates " + entity.id());
+        if (!node.hasLease()) {
+            violations.add("onPassivate ran without a lease: " + entity.id() + " on " + node);
+        }
         passivating.put(entity, node);
         try {
             callback.run();

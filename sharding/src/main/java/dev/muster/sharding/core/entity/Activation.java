@@ -129,7 +129,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             if (waitingTellsIfPresent() != null) {
                 handBackQueued();
             }
-            perform(lifecycle().onQueueDrained());
+            perform(lifecycle().onQueueDrained(conditions));
         } catch (Throwable thrown) { // An escaping exception would leave the mailbox unscheduled forever.
             LOG.error("Failed to process a message for [{}]; stopping the entity", label(), thrown);
             perform(lifecycle().abort(), thrown);
@@ -181,7 +181,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 && !conditions.hasQueuedRequests()
                 && !conditions.hasQueuedWork()
                 && !conditions.hasEarlierResults()) {
-            perform(lifecycle().onQueueDrained());
+            perform(lifecycle().onQueueDrained(conditions));
         }
         return lifecycle().canUnstash();
     }
@@ -540,7 +540,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case SCHEDULE_DORMANCY_CHECK ->
                 platform().scheduleAsHeartbeat(() -> tellAfter(DORMANCY_CHECK_INTERVAL, Control.CHECK_DORMANCY));
             case CHECK_DORMANCY ->
-                perform(lifecycle().onDormancyChecked(requireInstance().isInUse()));
+                perform(lifecycle().onDormancyChecked(requireInstance().isInUse(), conditions));
             case ABORT_LONG_RECOVERY -> abortLongRecovery();
             case CONFIRM_EVICTION -> {
                 if (confirmEviction()) {

@@ -11,6 +11,12 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     }
 
     @Override
+    public boolean hasOnPassivate() {
+        LocalEntities entities = mailbox.entities();
+        return !entities.isBuiltIn() && entities.typeContext().protocol().overrides("onPassivate");
+    }
+
+    @Override
     public boolean isRemembered() {
         return mailbox.shard().isRemembered();
     }

@@ -7,6 +7,9 @@ package dev.muster.sharding.core.lifecycle;
 public interface Conditions {
     boolean hasLease();
 
+    /** Returns whether the application has overridden {@code onPassivate}. */
+    boolean hasOnPassivate();
+
     /** Returns whether the entity's type is remembered, so that its entities restart without a request. */
     boolean isRemembered();
 

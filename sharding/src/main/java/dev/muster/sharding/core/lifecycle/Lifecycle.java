@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * A write that the store rejects restarts the entity, like a failed handler.
  * Without a node lease, an entity neither takes the journal fence nor runs
  * {@code onActivate}, because it may be active on another node. A remembered entity then refuses requests in
- * AWAITING_LEASE, which does not count as a failure. It checks the lease periodically and for each request.
+ * AWAITING_LEASE, which does not count as a failure. It checks the lease periodically and for each request. For the same
+ * reason, a passivation that would run {@code onPassivate} stays pending until the lease returns or the shard has stopped.
  *
  * <p>A wake-up and a settlement query only <em>probe</em> an inactive entity: they read its delivery state, and it goes
  * from RECOVERING back to INACTIVE unless it has work to do. So neither runs {@code onActivate} nor makes an erased
@@ -197,7 +198,7 @@ public final class Lifecycle {
     private List<Output> receiveWhileDormant(Input input, Conditions conditions) {
         if (input == Control.PASSIVATE || input == Control.EVICT) {
             requestPassivation((Control) input);
-            return onQueueDrained();
+            return onQueueDrained(conditions);
         }
         if (input == Control.RESUME_ERASURE) {
             return unregister();
@@ -221,7 +222,7 @@ public final class Lifecycle {
         }
         if (input == Control.PASSIVATE || input == Control.EVICT) {
             requestPassivation((Control) input);
-            return onQueueDrained();
+            return onQueueDrained(conditions);
         }
         return input instanceof Control ? NONE : HANDLE;
     }
@@ -429,8 +430,8 @@ public final class Lifecycle {
         return List.of(Output.SCHEDULE_DORMANCY_CHECK);
     }
 
-    public List<Output> onDormancyChecked(boolean isInUse) {
-        return isInUse ? checkDormancyLater() : passivateDormant();
+    public List<Output> onDormancyChecked(boolean isInUse, Conditions conditions) {
+        return isInUse || mustAwaitLeaseToPassivate(conditions) ? checkDormancyLater() : passivateDormant();
     }
 
     /** Ends a failed start. An entity retries by itself if it is remembered or keeps tells, and otherwise on its next request. */
@@ -462,6 +463,10 @@ public final class Lifecycle {
 
     private List<Output> awaitLease() {
         moveTo(Phase.AWAITING_LEASE);
+        return checkLeaseLater();
+    }
+
+    private List<Output> checkLeaseLater() {
         if (isLeaseCheckScheduled) {
             return NONE;
         }
@@ -637,16 +642,23 @@ public final class Lifecycle {
     }
 
     /** Continues a pending passivation. Is called whenever the stash and the backlog have nothing to handle now. */
-    public List<Output> onQueueDrained() {
+    public List<Output> onQueueDrained(Conditions conditions) {
         Control command = pendingPassivation;
         if (command == null || (phase != Phase.ACTIVE && phase != Phase.DORMANT)) {
             return NONE;
+        }
+        if (mustAwaitLeaseToPassivate(conditions)) {
+            return checkLeaseLater();
         }
         pendingPassivation = null;
         if (phase == Phase.DORMANT && command == Control.PASSIVATE) {
             return passivateDormant();
         }
         return List.of(command == Control.EVICT ? Output.CONFIRM_EVICTION : Output.DRAIN);
+    }
+
+    private static boolean mustAwaitLeaseToPassivate(Conditions conditions) {
+        return !conditions.hasLease() && conditions.hasOnPassivate();
     }
 
     public List<Output> onEvictionConfirmed(Conditions conditions) {

@@ -600,7 +600,7 @@ public final class TypeProtocol {
         }
         Object next = copy;
         if (use != Use.SNAPSHOT) {
-            if (structure != null && structure.hasTransients() && hasOnActivate()) {
+            if (structure != null && structure.hasTransients() && overrides("onActivate")) {
                 // A copy would lack what onActivate has put into transient fields.
                 FieldNormalizer.normalize(state, copy);
                 next = state;
@@ -623,10 +623,11 @@ public final class TypeProtocol {
                 : Optional.ofNullable(structure).flatMap(found -> found.findAnyLoss(copy));
     }
 
-    private boolean hasOnActivate() {
+    /** Returns whether the entity's class overrides the callback of {@link Entity} with that name. */
+    public boolean overrides(String callback) {
         return Stream.<Class<?>>iterate(entityClass(), type -> type != Entity.class, Class::getSuperclass)
                 .flatMap(type -> Stream.of(type.getDeclaredMethods()))
-                .anyMatch(method -> method.getName().equals("onActivate"));
+                .anyMatch(method -> method.getName().equals(callback));
     }
 
     private @Nullable String findNullOptional(Object state) {

@@ -76,7 +76,7 @@ final class Scenario implements Conditions {
             Input next = stash.remove();
             perform(lifecycle.receive(next, this), next);
         }
-        perform(lifecycle.onQueueDrained(), null);
+        perform(lifecycle.onQueueDrained(this), null);
         List<Output> outputs = List.copyOf(performed);
         performed.clear();
         return outputs;
@@ -110,7 +110,7 @@ final class Scenario implements Conditions {
             case HANDLE -> lifecycle.onInputHandled();
             case CREATE_INSTANCE -> lifecycle.onInstanceCreated(true, this);
             case FINISH_RECOVERY -> lifecycle.onRecovered(hasDueWork, isErased, this);
-            case CHECK_DORMANCY -> lifecycle.onDormancyChecked(isWatched);
+            case CHECK_DORMANCY -> lifecycle.onDormancyChecked(isWatched, this);
             case ANSWER_PROBES -> lifecycle.onProbeAnswered();
             case FAIL_START -> lifecycle.onStartFailed(RequestObstacle.STORE_FAILED, this);
             case FAIL_START_WITHOUT_LEASE -> lifecycle.onStartFailed(RequestObstacle.NO_LEASE, this);
@@ -143,6 +143,11 @@ final class Scenario implements Conditions {
     @Override
     public boolean hasQueuedCommands() {
         return hasBacklog || stash.stream().anyMatch(Lifecycle::revives);
+    }
+
+    @Override
+    public boolean hasOnPassivate() {
+        return true;
     }
 
     @Override
