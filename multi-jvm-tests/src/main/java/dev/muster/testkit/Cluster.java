@@ -463,7 +463,7 @@ public final class Cluster implements AutoCloseable {
      * @param request returns a request that raises the count of the entity with that id by one. A retry calls it
      *     again, so it must return an equal request each time
      * @param query reads that count
-     * @throws AssertionError if a count is wrong, if a call fails because the application has thrown, if no request is
+     * @throws AssertionError if a count is wrong, if its entity throws, if a function throws or returns null, if no request is
      *     accepted, or if one is still unanswered {@link #PATIENCE} after the recovery
      * @throws IllegalArgumentException if there are no ids, or for the reasons of {@link #run(FaultPlan)}
      */

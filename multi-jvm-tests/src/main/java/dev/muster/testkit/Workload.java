@@ -8,7 +8,9 @@ import dev.muster.sharding.Request;
 import dev.muster.testkit.process.RemoteCall;
 import java.io.Serializable;
 import java.time.Duration;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 
 /** The calls of {@link Cluster#checkWorkload}, which are sent to a node's JVM and run there. */
 record Workload<E extends Entity<E>>(
@@ -22,7 +24,7 @@ record Workload<E extends Entity<E>>(
         try {
             node.entity(type, id)
                     .once(key)
-                    .ask(request.call(id), ATTEMPT_TIMEOUT)
+                    .ask(callTestCode("request", request, id, id), ATTEMPT_TIMEOUT)
                     .toCompletableFuture()
                     .get();
             return true;
@@ -46,6 +48,29 @@ record Workload<E extends Entity<E>>(
     }
 
     long read(Node node, String id) throws Exception {
-        return query.call(node.entity(type, id)).longValue();
+        return callTestCode("query", query, node.entity(type, id), id).longValue();
+    }
+
+    /** Throws an {@link IllegalArgumentException}, which ends the workload, for a failure that no fault causes. */
+    private static <T, R> R callTestCode(String name, RemoteCall<T, R> function, T argument, String id)
+            throws Exception {
+        R result;
+        try {
+            result = function.call(argument);
+        } catch (Exception | AssertionError thrown) {
+            Throwable cause = thrown instanceof ExecutionException || thrown instanceof CompletionException
+                    ? thrown.getCause()
+                    : thrown;
+            if (cause instanceof EntityException
+                    || cause instanceof TimeoutException
+                    || cause instanceof InterruptedException) {
+                throw (Exception) cause;
+            }
+            throw new IllegalArgumentException(name + " threw " + cause + " for [" + id + "]", thrown);
+        }
+        if (result == null) {
+            throw new IllegalArgumentException(name + " returned null for [" + id + "]");
+        }
+        return result;
     }
 }

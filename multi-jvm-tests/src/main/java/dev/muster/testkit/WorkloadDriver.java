@@ -13,14 +13,17 @@ import dev.muster.testkit.history.Operation;
 import dev.muster.testkit.history.Report;
 import dev.muster.testkit.history.Result;
 import dev.muster.testkit.history.Verdict;
+import dev.muster.testkit.monitor.ClusterMonitor;
 import dev.muster.testkit.process.RemoteCall;
 import dev.muster.testkit.process.RemoteCallException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -58,7 +61,7 @@ final class WorkloadDriver {
     private final AtomicLong keyCount = new AtomicLong();
     private final AtomicLong acceptedCount = new AtomicLong();
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-    private volatile @Nullable RuntimeException entityFailure;
+    private final Map<String, RuntimeException> entityFailuresById = new ConcurrentHashMap<>();
     private volatile @Nullable RuntimeException lastFailure;
     private volatile boolean isStopping;
 
@@ -153,10 +156,10 @@ final class WorkloadDriver {
         String key = name + "-" + keyCount.incrementAndGet();
         long operation = history.invoke(client, new Operation.CounterAdd(counterOf(id), 1));
         List<ClusterNode> nodes = cluster.nodes();
-        Optional<Boolean> isAccepted = tryCall(first, node -> calls.write(node, id, key));
+        Optional<Boolean> isAccepted = tryCall(first, id, node -> calls.write(node, id, key));
         for (int next = nodes.indexOf(first) + 1; isAccepted.isEmpty(); next++) {
             pause(pauseMillis);
-            isAccepted = tryCall(nodes.get(next % nodes.size()), node -> calls.write(node, id, key));
+            isAccepted = tryCall(nodes.get(next % nodes.size()), id, node -> calls.write(node, id, key));
         }
         if (isAccepted.orElseThrow()) {
             history.ok(operation, new Result.Done());
@@ -176,11 +179,11 @@ final class WorkloadDriver {
 
     private Optional<Long> tryRead(ClusterNode via, String id) {
         Workload<?> calls = workload;
-        return tryCall(via, node -> calls.read(node, id));
+        return tryCall(via, id, node -> calls.read(node, id));
     }
 
     /** Returns an empty result if the call has failed, and records a failure that should end the workload. */
-    private <R> Optional<R> tryCall(ClusterNode via, RemoteCall<Node, R> call) {
+    private <R> Optional<R> tryCall(ClusterNode via, String id, RemoteCall<Node, R> call) {
         try {
             return Optional.of(via.call(call, CALL_TIMEOUT));
         } catch (RuntimeException thrown) {
@@ -188,17 +191,23 @@ final class WorkloadDriver {
             if (thrown instanceof RefusedCallException || FINAL_FAILURES.contains(remoteType)) {
                 failure.compareAndSet(null, thrown);
             } else if (remoteType.equals(EntityFailed.class.getName())) {
-                entityFailure = thrown;
+                entityFailuresById.put(id, thrown);
             }
             lastFailure = thrown;
             return Optional.empty();
         }
     }
 
-    /** A fault can fail an entity too, so such a failure counts only if the application has thrown. */
+    /** A fault can fail an entity too, so such a failure counts only if that entity has thrown. */
     private @Nullable Throwable findFailure() {
         Throwable first = failure.get();
-        return first == null && cluster.recorder().monitor().firstException().isPresent() ? entityFailure : first;
+        ClusterMonitor monitor = cluster.recorder().monitor();
+        return first != null
+                ? first
+                : entityFailuresById.values().stream()
+                        .filter(failed -> monitor.namesFailedEntity(String.valueOf(failed.getMessage())))
+                        .findFirst()
+                        .orElse(null);
     }
 
     private void requireNoFailure() {

@@ -2,7 +2,9 @@ package dev.muster.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
+import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.foundation.observation.TurnObserver;
 import java.time.Duration;
@@ -52,6 +54,52 @@ class SingleOwnerIT {
                 node.entity(Counter.class, "a").await(new Counter.Get());
             });
         }
+    }
+
+    static final class Farewell extends Entity<Farewell> {
+        record Leave() implements Request<Farewell, Void> {}
+
+        Farewell() {
+            on(Leave.class, leave -> done());
+        }
+
+        /** Reports a turn of an imaginary second instance, after this one's last handler. */
+        @Override
+        protected void onPassivate() {
+            TurnObserver.forInstance(System.getProperty("address"), "Farewell", id())
+                    .onTurnPermitted(System.nanoTime());
+        }
+    }
+
+    static final class BriefFarewell implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            node.entity(
+                    Farewell.class, Farewell::new, EntitySettings.defaults().withPassivateAfter(Duration.ofSeconds(1)));
+        }
+    }
+
+    @ClusterTest(nodes = 1, setup = BriefFarewell.class)
+    static class WithLatePassivation {
+        @Test
+        void leave(Cluster cluster) {
+            cluster.node("n1").run(node -> {
+                System.setProperty("address", node.self().node().address());
+                node.entity(Farewell.class, "a").await(new Farewell.Leave());
+            });
+            cluster.await(
+                    "the overlap is reported",
+                    Cluster.PATIENCE,
+                    () -> cluster.collectReports().firstOverlap().isPresent());
+        }
+    }
+
+    @Test
+    @Tag("extended")
+    void on_passivate_counts_as_an_effect() {
+        LaunchedTests launched = LaunchedTests.of(WithLatePassivation.class, Map.of("cluster.stall-bound", "10m"));
+
+        assertThat(launched.failure()).hasMessageStartingWith("Farewell [a] had two owners");
     }
 
     @Test

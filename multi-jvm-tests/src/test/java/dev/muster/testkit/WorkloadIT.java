@@ -6,14 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.runtime.Node;
+import dev.muster.sharding.EntityFailed;
+import dev.muster.sharding.EntityRef;
 import dev.muster.testkit.history.Event;
 import dev.muster.testkit.history.History;
 import dev.muster.testkit.history.Outcome;
+import dev.muster.testkit.process.RemoteCall;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +25,8 @@ import org.junit.platform.engine.TestExecutionResult;
 
 class WorkloadIT {
     private static final FaultPlan NO_FAULTS = new FaultPlan(List.of());
+
+    private static final AtomicLong QUERIES = new AtomicLong();
 
     /** The pause and the partition are long enough for a failover. */
     private static final String EVERY_KIND = """
@@ -129,6 +135,42 @@ class WorkloadIT {
 
         assertThatThrownBy(() -> countVisits(cluster, NO_FAULTS))
                 .hasMessageContaining("request must return an equal request for [home] each time");
+    }
+
+    @Test
+    @Tag("extended")
+    @ClusterTest(nodes = 1, entities = Counter.class)
+    void a_query_that_throws_or_returns_null_is_reported_as_a_mistake_of_the_test(Cluster cluster) {
+        assertThatThrownBy(() -> countWith(cluster, counter -> null))
+                .hasMessageContaining("query returned null for [home]");
+        assertThatThrownBy(() -> countWith(
+                        cluster, counter -> Math.toIntExact(Long.MAX_VALUE - counter.await(new Counter.Get()))))
+                .hasMessageContaining("query threw java.lang.ArithmeticException: integer overflow for [home]");
+    }
+
+    @Test
+    @Tag("extended")
+    @ClusterTest(nodes = 1, setup = Throwing.class)
+    void an_exception_of_another_entity_does_not_turn_a_passing_failure_into_a_final_one(Cluster cluster) {
+        cluster.node("n1").run(node -> node.entity(Counter.class, "other").await(new Counter.Add(3)));
+        assertThatThrownBy(() -> cluster.node("n1")
+                        .run(node -> node.entity(Counter.class, "other").await(new Counter.Add(1))))
+                .hasMessageContaining("planted");
+        cluster.node("n1").run(node -> node.entity(Counter.class, "home").await(new Counter.Add(4)));
+
+        countWith(cluster, counter -> {
+            if (QUERIES.incrementAndGet() == 1) {
+                throw new EntityFailed("Counter [home] could not start: the store is down");
+            }
+            return counter.await(new Counter.Get());
+        });
+
+        long queries = cluster.node("n1").call(node -> QUERIES.get());
+        assertThat(queries).isGreaterThan(1);
+    }
+
+    private static void countWith(Cluster cluster, RemoteCall<EntityRef<Counter>, Number> query) {
+        cluster.checkWorkload(NO_FAULTS, Counter.class, List.of("home"), id -> new Counter.Add(1), query);
     }
 
     private static void countVisits(Cluster cluster, FaultPlan plan) {

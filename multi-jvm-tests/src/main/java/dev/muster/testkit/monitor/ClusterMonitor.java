@@ -2,11 +2,13 @@ package dev.muster.testkit.monitor;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,7 @@ public final class ClusterMonitor {
     private final Map<String, List<NodeSpan>> spansByEntity = new LinkedHashMap<>(16, 0.75f, true);
 
     private final Map<String, Long> flushedNanosByNode = new HashMap<>();
+    private final Set<String> failedSubjects = new HashSet<>();
     private @Nullable String firstOverlap;
     private @Nullable String firstException;
     private long firstExceptionNanos;
@@ -43,10 +46,12 @@ public final class ClusterMonitor {
             ActiveSpan.readAll(spans.batch()).forEach(span -> addSpan(new NodeSpan(node, span)));
         } else if (report instanceof NodeReport.Flushed flushed) {
             flushedNanosByNode.merge(node, flushed.requestNanos(), Math::max);
-        } else if (report instanceof NodeReport.Thrown thrown
-                && (firstException == null || nanos < firstExceptionNanos)) {
-            firstExceptionNanos = nanos;
-            firstException = thrown.subject() + " on " + node + " threw " + thrown.stackTrace();
+        } else if (report instanceof NodeReport.Thrown thrown) {
+            failedSubjects.add(thrown.subject());
+            if (firstException == null || nanos < firstExceptionNanos) {
+                firstExceptionNanos = nanos;
+                firstException = thrown.subject() + " on " + node + " threw " + thrown.stackTrace();
+            }
         }
     }
 
@@ -82,6 +87,11 @@ public final class ClusterMonitor {
     /** Returns whether everything has arrived that a node had to report at the time of a request to flush. */
     public synchronized boolean hasFlushed(String node, long requestNanos) {
         return flushedNanosByNode.getOrDefault(node, Long.MIN_VALUE) >= requestNanos;
+    }
+
+    /** Returns whether the message of a failure names an entity whose own code has thrown. */
+    public synchronized boolean namesFailedEntity(String message) {
+        return failedSubjects.stream().anyMatch(message::contains);
     }
 
     /** Describes the first two instances of an entity that were found to overlap. */

@@ -12,6 +12,8 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -19,7 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs in a node's JVM, and reports to the test the application's first exception and the time span in which each entity
+ * Runs in a node's JVM, and reports to the test the first exception of each entity or other source, and the time span in which each entity
  * instance was active. The test uses the spans to detect two instances of one entity that overlap. Thread safe.
  *
  * <p>A background thread sends the changed spans in batches, so killing the node can lose the latest activity. That may
@@ -30,9 +32,10 @@ public final class NodeReporter {
     private static final int BATCH_BYTES = EventPusher.MAX_EVENT_BYTES / 2;
     private static final int MAX_TEXT_LENGTH = 8_000;
     private static final int MAX_CAUSES = 8;
+    private static final int MAX_FAILED_SUBJECTS = 100;
 
     private static final AtomicBoolean IS_INSTALLED = new AtomicBoolean();
-    private static final AtomicBoolean HAS_THROWN = new AtomicBoolean();
+    private static final Set<String> FAILED_SUBJECTS = ConcurrentHashMap.newKeySet();
     /** Contains each instance at most once. */
     private static final Queue<Supplier<ActiveSpan>> CHANGED = new ConcurrentLinkedQueue<>();
 
@@ -91,7 +94,7 @@ public final class NodeReporter {
     }
 
     private static void onThrown(String subject, Throwable thrown) {
-        if (!HAS_THROWN.get() && !isCausedByFault(thrown) && HAS_THROWN.compareAndSet(false, true)) {
+        if (FAILED_SUBJECTS.size() < MAX_FAILED_SUBJECTS && !isCausedByFault(thrown) && FAILED_SUBJECTS.add(subject)) {
             EventPusher.push(new NodeReport.Thrown(truncate(subject), truncate(stackTraceOf(thrown))));
         }
     }

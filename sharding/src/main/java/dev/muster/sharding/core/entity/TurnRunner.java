@@ -96,6 +96,12 @@ final class TurnRunner {
     Throwable runCallback(Turn turn, Supplier<List<BehaviorOutput>> callback) {
         turn.enterContext(null, RequestContext.empty());
         turn.setOutputs(turn.runInScope(callback));
+        if (observer != null) {
+            long beforeCheckNanos = mailbox.platform().nanoTime();
+            if (mailbox.hasLease()) {
+                observer.onTurnPermitted(beforeCheckNanos);
+            }
+        }
         turn.outputs().forEach(output -> perform(turn, output));
         turn.endObservation(Result.SUCCESS, null);
         return failure == null ? null : failure.getCause();

@@ -27,7 +27,7 @@ public abstract class TurnObserver {
     }
 
     /**
-     * Called on the entity's thread when a handler has returned and the node lease permits its effects.
+     * Called on the entity's thread when a handler or a callback has returned and the node lease permits its effects.
      *
      * @param beforeCheckNanos {@link System#nanoTime} before the lease was checked
      */
