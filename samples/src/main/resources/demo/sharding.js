@@ -20,5 +20,6 @@ export function showSharding({ nodes, observers }) {
   const stayed = `The marked shards moved, and the other ${formatNumber(entities.length - moved)} stayed.`;
   setText("ring-note", `${total} ${idle.length ? "The gray shards wait for an owner with a lease." : moved ? stayed : ""}`);
   const sharesByName = new Map(hosts.map((host, index) => [host?.name, allocation.ownerOfShard.filter((owner) => owner === index).length]));
-  return { moved, orphans: allocation.ownerOfShard.filter((owner) => !hosts[owner]?.hasLease).length, sharesByName };
+  const isOrphan = (owner) => owner >= 0 && !hosts[owner]?.hasLease; // A shard that nothing uses may never get an owner.
+  return { moved, orphans: allocation.ownerOfShard.filter(isOrphan).length, sharesByName };
 }

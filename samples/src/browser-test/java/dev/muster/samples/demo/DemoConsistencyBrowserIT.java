@@ -142,10 +142,19 @@ class DemoConsistencyBrowserIT {
 
     @Test
     void the_tour_starts_three_nodes_after_all_were_killed() {
-        for (String name : List.of("n1", "n2", "n3")) {
-            press("Kill " + name);
-            assertThat(status(name)).hasText("killed");
-        }
+        killAllNodes();
+
+        playUntilStep(2);
+
+        awaitThreeHealthyNodes();
+    }
+
+    @Test
+    void the_tour_does_not_wait_for_shards_that_are_not_in_use() {
+        killAllNodes();
+        press("Add a node");
+        // A single node allocates only the shards that its entities need, which are 174.
+        assertThat(page.locator(".owners li")).hasText(new String[] {"n1 174", "not in use 82"});
 
         playUntilStep(2);
 
@@ -318,6 +327,13 @@ class DemoConsistencyBrowserIT {
         return window;
     }
 
+    private void killAllNodes() {
+        for (String name : List.of("n1", "n2", "n3")) {
+            press("Kill " + name);
+            assertThat(status(name)).hasText("killed");
+        }
+    }
+
     private void playUntilStep(int step) {
         press("Play the tour");
         assertThat(page.locator("#step")).isVisible();
@@ -366,6 +382,7 @@ class DemoConsistencyBrowserIT {
     private DemoNodeProcess visitsOwner() throws InterruptedException {
         page.waitForCondition(() -> {
             var shares = page.locator(".owners li").allTextContents().stream()
+                    .filter(share -> !share.startsWith("not in use"))
                     .mapToInt(share -> Integer.parseInt(share.replaceFirst(".* ", "")))
                     .summaryStatistics();
             return shares.getCount() == 3 && shares.getMax() - shares.getMin() <= 1;

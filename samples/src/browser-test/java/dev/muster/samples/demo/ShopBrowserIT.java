@@ -248,6 +248,22 @@ class ShopBrowserIT {
         assertThat(page.getByLabel("D3")).isEnabled();
     }
 
+    @Test
+    void a_purchase_and_the_list_of_orders_fit_a_phone() {
+        Page page = openShop();
+        page.setViewportSize(320, 640);
+
+        deposit(page);
+        buy(page, "A2");
+
+        assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(320);
+        page.screenshot(new Page.ScreenshotOptions().setFullPage(true).setPath(Path.of("target", "shop-phone.png")));
+        page.navigate(serving().page().resolve("/orders.html").toString());
+        assertThat(page.locator("#orders tr.sold").first()).isVisible();
+        assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(320);
+        page.screenshot(new Page.ScreenshotOptions().setFullPage(true).setPath(Path.of("target", "orders-phone.png")));
+    }
+
     private static void growToThreeNodes() throws Exception {
         while (cluster.liveNodes().size() < 3) {
             cluster.addNode();
