@@ -209,6 +209,7 @@ class DemoConsistencyBrowserIT {
         press("Add a visit");
 
         page.waitForCondition(() -> attempts.size() >= 3);
+        page.waitForResponse(response -> response.url().contains("/api/visits"), page::unrouteAll);
         assertThat(storedVisits()).isEqualTo(before + 1);
         assertThat(page.locator("#failure")).isEmpty();
     }
