@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * If the function throws or blocks, that entity is listed in the {@link ViewStatus} and the others are not affected.
  *
  * <p>A view builds itself from the existing entities when it is new, and again when its row class, its indexes or its
- * {@link #version} have changed. Immutable.
+ * {@link #version} have changed. After a release that changes its code, it recomputes its rows while it serves. Immutable.
  *
  * @param <R> the class of the rows, which follows the rules for an entity's state and has at most 16 KiB when encoded
  */
@@ -91,13 +91,13 @@ public final class View<R> {
      */
     public static <E extends EventSourcedEntity<E, S, V>, S, V, R> View<R> ofEvents(
             String name, Class<E> type, Class<R> rowClass, BiFunction<String, ? super S, Optional<R>> function) {
-        return new View<>(ViewDefinition.of(name, type, rowClass, function));
+        return new View<>(ViewDefinition.of(name, type, rowClass, function, function));
     }
 
     /** Declares a view of durable entities, like {@link #ofEvents}. An entity that has stored nothing has no row. */
     public static <E extends DurableEntity<E, S>, S, R> View<R> ofState(
             String name, Class<E> type, Class<R> rowClass, BiFunction<String, ? super S, Optional<R>> function) {
-        return new View<>(ViewDefinition.of(name, type, rowClass, function));
+        return new View<>(ViewDefinition.of(name, type, rowClass, function, function));
     }
 
     /** Declares a view of workflows, like {@link #ofEvents}. A workflow has a row from its start until its erasure. */
@@ -106,7 +106,11 @@ public final class View<R> {
             String name, Class<W> type, Class<R> rowClass, WorkflowFunction<? super P, R> function) {
         Objects.requireNonNull(function, "the function of a view must not be null");
         return new View<>(ViewDefinition.<StartedWorkflow, R>of(
-                name, type, rowClass, (id, workflow) -> function.rowOf(id, (P) workflow.plan(), workflow.status())));
+                name,
+                type,
+                rowClass,
+                (id, workflow) -> function.rowOf(id, (P) workflow.plan(), workflow.status()),
+                function));
     }
 
     /**
@@ -141,8 +145,8 @@ public final class View<R> {
     }
 
     /**
-     * Returns a view with another version; the default is 1. Raise it whenever the function returns other rows for the
-     * same states, because Muster cannot detect that, and would otherwise keep the rows of unchanged entities.
+     * Returns a view with another version; the default is 1. Raise it to build new rows before they are served.
+     * Otherwise a release with another function recomputes the rows in place, and queries see both kinds meanwhile.
      */
     public View<R> version(int version) {
         return new View<>(definition.withVersion(version));

@@ -70,6 +70,12 @@ final class DeclaredViews {
         }
     }
 
+    /** Sets the code that all members with this view have, or {@link FillPosition#MIXED_CODE}. */
+    void setSharedCode(LocalView<?> view, String code) {
+        view.setSharedCode(code);
+        workerOf(view).flatMap(ViewWorker::filler).ifPresent(filler -> filler.setSharedCode(code));
+    }
+
     /** Replaces the worker of a view, if this node runs one. */
     synchronized void restartWorker(LocalView<?> view) {
         if (workerOf(view).isPresent()) {

@@ -48,6 +48,8 @@ final class LocalView<R> {
     /** Why no query can be answered, or null. */
     private volatile @Nullable String obstacle;
 
+    private volatile String sharedCode = FillPosition.MIXED_CODE;
+
     /** Creates a view. Without a budget it loads no entities, and only answers from rows that a test has written. */
     LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host, @Nullable LoadBudget budget) {
         this.definition = definition;
@@ -57,6 +59,14 @@ final class LocalView<R> {
         this.loader = budget == null ? null : new RowLoader<>(definition, host, states(), budget);
         this.monitor = new TableMonitor(host, tableName);
         this.watches = new PageWatches<>(this);
+    }
+
+    String sharedCode() {
+        return sharedCode;
+    }
+
+    void setSharedCode(String code) {
+        sharedCode = code;
     }
 
     CompletionStage<ViewPage<R>> page(PageRequest request, List<String> includedIds) {

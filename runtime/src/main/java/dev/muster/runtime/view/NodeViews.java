@@ -261,6 +261,7 @@ public final class NodeViews implements AutoCloseable {
             boolean isSuperseded =
                     views.workerOf(view).filter(ViewWorker::hasBeenSuperseded).isPresent();
             boolean isChosen = choice.shouldRun(view.tableName(), ranking.indexOf(cluster.selfAddress()), isSuperseded);
+            views.setSharedCode(view, findSharedCode(view, state));
             views.setAssigned(view, isChosen);
             if (ranking.size() > 1) {
                 views.workerOf(view)
@@ -297,6 +298,14 @@ public final class NodeViews implements AutoCloseable {
         if (choice.onListed(declared, tables, System.nanoTime())) {
             onTableGone.run();
         }
+    }
+
+    private static String findSharedCode(LocalView<?> view, CurrentClusterState state) {
+        TableName table = view.tableName();
+        boolean isShared = membersOf(state).stream()
+                .filter(member -> member.hasRole(table.role()))
+                .allMatch(member -> member.hasRole(table.roleWithCode(view.definition())));
+        return isShared ? view.definition().codeHash() : FillPosition.MIXED_CODE;
     }
 
     private List<Address> findCandidates(TableName table, CurrentClusterState state) {

@@ -6,6 +6,7 @@ import dev.muster.runtime.ViewStatus;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,8 @@ public final class SimulatedViews {
 
     /** The test keeps its queries and watches when the release changes, so the nodes of all releases stay here. */
     private final Map<SimulatedNode, DeclaredViews> testNodes = new LinkedHashMap<>();
+
+    private final Map<Class<?>, String> codeByFunction = new HashMap<>();
 
     private SimulatedViews(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -108,10 +111,23 @@ public final class SimulatedViews {
         return new DeclaredViews(tables, table -> new SimulatedViewHost(node, table.view(), database, changes));
     }
 
+    /** The releases of a test share their class files, so each function's own class stands for its code. */
+    private String findSharedCode(LocalView<?> view) {
+        Class<?> function = view.definition().functionClass();
+        boolean isShared = members.values().stream()
+                .flatMap(views -> views.all().stream())
+                .filter(other -> other.tableName().equals(view.tableName()))
+                .allMatch(other -> other.definition().functionClass() == function);
+        return isShared
+                ? codeByFunction.computeIfAbsent(function, first -> Integer.toString(codeByFunction.size()))
+                : FillPosition.MIXED_CODE;
+    }
+
     private void assignWorkers() {
         List<TableName> assigned = new ArrayList<>();
         for (DeclaredViews views : members.values()) {
             for (LocalView<?> view : views.all()) {
+                views.setSharedCode(view, findSharedCode(view));
                 views.setAssigned(view, !assigned.contains(view.tableName()));
                 assigned.add(view.tableName());
             }

@@ -45,6 +45,9 @@ import org.slf4j.Logger;
  *
  * <p>One pass runs at a time: the scan of the ids, or a retry of all failed entities. It ends when its last checkpoint
  * has been committed. Retries also poll the workflows that write patches, which the change log does not report.
+ *
+ * <p>Releases with different code can share a table, and any of their nodes may write a row. Once all members have the
+ * same code again, a further scan therefore recomputes every row, while the table stays ready.
  */
 final class TableFiller {
     private static final Logger LOG = OneLineLogger.of(TableFiller.class);
@@ -100,6 +103,9 @@ final class TableFiller {
     /** The position up to which everything has been loaded. */
     private FillPosition loaded;
 
+    /** The code of all members that declare the table, or {@link FillPosition#MIXED_CODE}. */
+    private String sharedCode;
+
     private Pass pass;
     private long handledPasses;
     private byte[] lastRetriedId = new byte[0];
@@ -142,8 +148,9 @@ final class TableFiller {
         this.counters = view.counters();
         this.idSource = view.idSource();
         this.table = table;
-        this.queued = position;
-        this.loaded = position;
+        this.sharedCode = view.sharedCode();
+        this.queued = position.retainCode(sharedCode);
+        this.loaded = queued;
         this.pass = position.isScanning() ? Pass.SCANNING : Pass.RETRYING;
         this.hasStoreFailed = position.isScanning() && table.problemCount() > 0; // An earlier filler knew why.
         this.lastCommitNanos = host.platform().nanoTime();
@@ -168,6 +175,22 @@ final class TableFiller {
         if (!isCommitting && host.platform().nanoTime() - lastCommitNanos >= time.toNanos()) {
             resume(() -> isCommitDue = true);
         }
+    }
+
+    synchronized void setSharedCode(String code) {
+        if (!code.equals(sharedCode)) {
+            resume(() -> {
+                sharedCode = code;
+                addToPass(List.of(), false, queued.retainCode(code));
+                if (pass == Pass.SCHEDULED && hasRowsOfOtherCode()) {
+                    pass = Pass.NONE; // The next commit schedules an earlier one.
+                }
+            });
+        }
+    }
+
+    private boolean hasRowsOfOtherCode() {
+        return queued.isReady() && !queued.code().equals(sharedCode);
     }
 
     synchronized void stop() {
@@ -195,7 +218,12 @@ final class TableFiller {
 
     /** Returns whether the table is ready, and contains every change that the feed has delivered. */
     synchronized boolean isIdle() {
-        return table.progress().isReady() && queue.isEmpty() && !isCommitting && !isReadingPage && !lacksPolledIds;
+        return table.progress().isReady()
+                && queue.isEmpty()
+                && !isCommitting
+                && !isReadingPage
+                && !lacksPolledIds
+                && !hasRowsOfOtherCode();
     }
 
     /** Starts whatever can start. Every result ends with a call of this method. */
@@ -301,7 +329,7 @@ final class TableFiller {
         if (pass != Pass.NONE) {
             return;
         }
-        if (table.problemCount() == 0 && polledVersions.isEmpty() && !lacksPolledIds) {
+        if (table.problemCount() == 0 && polledVersions.isEmpty() && !lacksPolledIds && !hasRowsOfOtherCode()) {
             retryCount = 0;
             return;
         }
@@ -311,11 +339,17 @@ final class TableFiller {
                 ? Backoff.MAX_STORE_DELAY
                 : Collections.max(List.of(RETRY_BACKOFF.delay(++retryCount), pollDelay));
         long timerId = ++passTimerId;
-        after(delay, () -> {
+        after(hasRowsOfOtherCode() ? Duration.ZERO : delay, () -> {
             if (pass != Pass.SCHEDULED || timerId != passTimerId) {
                 return;
             }
             isRescanning = lacksPolledIds && queued.isReady();
+            if (hasRowsOfOtherCode()) {
+                LOG.info("Recomputing the rows of the view [{}], because its code has changed", name.view());
+                isRescanning = true;
+                queued = queued.withCode(sharedCode);
+                polledVersions.replaceAll((id, version) -> 0L);
+            }
             pass = isRescanning ? Pass.SCANNING : Pass.RETRYING;
             queued = isRescanning ? queued.withScanRestarted() : queued;
             hasStoreFailed = false;
@@ -398,10 +432,11 @@ final class TableFiller {
         loaded = queue.takePassed().orElse(loaded);
         FillPosition position = loaded;
         Progress stored = table.progress();
-        Progress progress = position.toProgress(
-                lacksPolledIds || polledVersions.size() > MAX_STORED_POLLED_IDS
-                        ? List.of(UNLISTED)
-                        : polledVersions.keySet());
+        Progress progress = position.retainCode(sharedCode)
+                .toProgress(
+                        lacksPolledIds || polledVersions.size() > MAX_STORED_POLLED_IDS
+                                ? List.of(UNLISTED)
+                                : polledVersions.keySet());
         boolean isOffsetDue = host.platform().nanoTime() - lastCommitNanos >= IDLE_COMMIT_NANOS;
         Progress compared =
                 isOffsetDue ? progress : new Progress(stored.offset(), progress.scanPosition(), progress.isReady());

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.runtime.View;
 import dev.muster.sharding.bridge.ValueCodec;
+import dev.muster.sharding.classfile.CodeDigest;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -32,6 +33,9 @@ public final class ViewDefinition<R> {
     /** Null if the application has not declared it. */
     private final @Nullable ViewAccess<R> access;
 
+    /** Null until it is needed, because the test kit does not read class files. */
+    private @Nullable String codeHash;
+
     /** What the factory methods of a view are given. */
     private record Rows<R>(
             String name,
@@ -39,7 +43,8 @@ public final class ViewDefinition<R> {
             Class<R> rowClass,
             ValueCodec<R> codec,
             String schema,
-            BiFunction<String, Object, Optional<R>> function) {}
+            BiFunction<String, Object, Optional<R>> function,
+            Class<?> functionClass) {}
 
     private ViewDefinition(
             Rows<R> rows,
@@ -54,10 +59,18 @@ public final class ViewDefinition<R> {
         this.isBuiltInBackground = isBuiltInBackground;
     }
 
-    /** Creates a definition without indexes. {@code S} must be the type of the entity class's state. */
+    /**
+     * Creates a definition without indexes. {@code S} must be the type of the entity class's state.
+     *
+     * @param original the application's function, which {@code function} may wrap
+     */
     @SuppressWarnings("unchecked")
     public static <S, R> ViewDefinition<R> of(
-            String name, Class<?> entityClass, Class<R> rowClass, BiFunction<String, ? super S, Optional<R>> function) {
+            String name,
+            Class<?> entityClass,
+            Class<R> rowClass,
+            BiFunction<String, ? super S, Optional<R>> function,
+            Object original) {
         Objects.requireNonNull(name, "the name of a view must not be null");
         Objects.requireNonNull(entityClass, "the entity class of a view must not be null");
         Objects.requireNonNull(rowClass, "the row class of a view must not be null");
@@ -75,7 +88,8 @@ public final class ViewDefinition<R> {
                         rowClass,
                         codec,
                         codec.describeSchema(),
-                        (id, state) -> function.apply(id, (S) state)),
+                        (id, state) -> function.apply(id, (S) state),
+                        original.getClass()),
                 List.of(),
                 1,
                 false,
@@ -161,6 +175,19 @@ public final class ViewDefinition<R> {
     String fingerprint(String entityInterpretation) {
         byte[] hash = KeyEncoding.sha256((describe() + "\n" + entityInterpretation).getBytes(UTF_8));
         return HexFormat.of().formatHex(hash, 0, FINGERPRINT_BYTES);
+    }
+
+    Class<?> functionClass() {
+        return rows.functionClass();
+    }
+
+    /** Returns a hash of the code that computes the rows. */
+    synchronized String codeHash() {
+        if (codeHash == null) {
+            byte[] digest = CodeDigest.of(List.of(functionClass(), entityClass(), rowClass()));
+            codeHash = HexFormat.of().formatHex(digest, 0, FINGERPRINT_BYTES);
+        }
+        return codeHash;
     }
 
     private String describe() {

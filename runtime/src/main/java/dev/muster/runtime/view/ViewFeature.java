@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -36,7 +37,10 @@ public final class ViewFeature implements NodeFeature {
     @Override
     public List<String> configure(Config config, List<EntityType<?>> hosted, ProtocolTable protocol) {
         tables = declarations.tables(hosted, protocol);
-        return tables.values().stream().map(TableName::role).toList();
+        return tables.entrySet().stream()
+                .flatMap(view ->
+                        Stream.of(view.getValue().role(), view.getValue().roleWithCode(view.getKey())))
+                .toList();
     }
 
     @Override

@@ -125,7 +125,9 @@ final class ViewWorker {
                         .commit(
                                 table.id(),
                                 table.step(),
-                                FillPosition.beginAt(offset).toProgress(List.of()),
+                                FillPosition.beginAt(offset)
+                                        .withCode(view.sharedCode())
+                                        .toProgress(List.of()),
                                 List.of(),
                                 List.of(),
                                 List.of()))

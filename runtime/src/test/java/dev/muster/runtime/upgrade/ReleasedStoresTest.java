@@ -375,8 +375,13 @@ class ReleasedStoresTest {
         }
 
         @Test
-        void a_view_keeps_its_stored_rows() {
+        void a_view_serves_its_stored_rows_until_it_has_recomputed_them() {
             assertThat(views.findRow(node, "kept")).hasValue(new Diary.Row(2, false));
+
+            views.recomputing.complete(null);
+
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(views.findRow(node, "kept")).hasValue(new Diary.Row(2, true)));
         }
 
         @Test

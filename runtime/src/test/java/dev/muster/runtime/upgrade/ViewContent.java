@@ -18,6 +18,7 @@ import dev.muster.sharding.WriteFailed;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
@@ -27,6 +28,10 @@ final class ViewContent implements StoreContent {
             IntStream.range(0, 24).mapToObj(number -> "mailing-" + number).toList();
 
     final List<String> mailed = new CopyOnWriteArrayList<>();
+
+    /** The row of the diary "kept" is not recomputed before this has completed. */
+    final CompletableFuture<Void> recomputing = new CompletableFuture<>();
+
     private final boolean isGateOpen;
     private final StoreDatabase database;
     private final View<Diary.Row> diaries;
@@ -34,11 +39,12 @@ final class ViewContent implements StoreContent {
     ViewContent(boolean isGateOpen, StoreDatabase database) {
         this.isGateOpen = isGateOpen;
         this.database = database;
-        this.diaries = View.ofEvents(
-                        "diaries",
-                        Diary.class,
-                        Diary.Row.class,
-                        (id, pages) -> Optional.of(new Diary.Row(pages, isGateOpen)))
+        this.diaries = View.ofEvents("diaries", Diary.class, Diary.Row.class, (id, pages) -> {
+                    if (isGateOpen && id.equals("kept")) {
+                        recomputing.join();
+                    }
+                    return Optional.of(new Diary.Row(pages, isGateOpen));
+                })
                 .index(Diary.Row::pages);
     }
 

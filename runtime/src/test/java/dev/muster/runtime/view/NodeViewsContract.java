@@ -271,6 +271,39 @@ abstract class NodeViewsContract {
         }
     }
 
+    /** Has the definition of {@link Lot#OPEN}, and other code. */
+    private static final class Repriced {
+        static View<Lot.State> view(Semaphore calls) {
+            return View.ofEvents("open-lots", Lot.class, Lot.State.class, (id, lot) -> {
+                        calls.acquireUninterruptibly();
+                        return Optional.of(new Lot.State(lot.seller(), -lot.price(), true));
+                    })
+                    .index(Lot.State::seller, Lot.State::price);
+        }
+    }
+
+    @Test
+    void a_changed_function_recomputes_the_rows_while_the_view_serves() {
+        try (Node node = builder().view(Lot.OPEN).start()) {
+            node.entity(Lot.class, "a").await(new Lot.Offer("ann", 1));
+            node.entity(Lot.class, "b").await(new Lot.Offer("ann", 2));
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> get(node.view(Lot.OPEN).count()) == 2);
+        }
+        Semaphore calls = new Semaphore(0);
+        View<Lot.State> repriced = Repriced.view(calls);
+
+        try (Node node = builder().view(repriced).start()) {
+            ViewQuery<Lot.State> anns =
+                    node.view(repriced).where(Lot.State::seller).is("ann").ascending(Lot.State::price);
+            await().atMost(PATIENCE).until(calls::hasQueuedThreads);
+            assertThat(pricesOnAllPages(anns)).containsExactly(1L, 2L);
+            calls.release(1000);
+            await().atMost(PATIENCE).until(() -> pricesOnAllPages(anns).equals(List.of(-2L, -1L)));
+        }
+    }
+
     @Test
     void a_history_of_several_megabytes_is_replayed_in_pages() {
         View<Integer> lengths = View.ofEvents(

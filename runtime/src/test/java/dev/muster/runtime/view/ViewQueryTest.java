@@ -202,6 +202,29 @@ class ViewQueryTest {
     }
 
     @Test
+    void a_release_with_another_function_recomputes_the_rows_of_unchanged_entities() {
+        put("1", item("a"));
+        put("2", item("b"));
+        app.settle();
+        View<Item> onlyB = View.ofState(
+                        "items",
+                        Holder.class,
+                        Item.class,
+                        (id, item) ->
+                                Optional.of(item).filter(kept -> kept.owner().equals("b")))
+                .index(Item::owner, Item::size, Item::rank)
+                .index(Item::rank);
+
+        app.switchTo(application().view(onlyB));
+        app.settle();
+        assertThat(app.await(app.view(onlyB).page(5)).ids()).containsExactly("2");
+
+        app.switchTo(application().view(ITEMS));
+        app.settle();
+        assertThat(app.await(app.view(ITEMS).page(5)).ids()).containsExactly("1", "2");
+    }
+
+    @Test
     void a_field_must_be_a_method_with_a_type_that_has_an_order() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ITEMS.index(item -> item.owner()))

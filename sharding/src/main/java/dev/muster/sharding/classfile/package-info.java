@@ -1,4 +1,4 @@
-/** Reads what a compiled class refers to. */
+/** Reads what a compiled class refers to, and hashes compiled code. */
 @Internal
 @NullMarked
 package dev.muster.sharding.classfile;
