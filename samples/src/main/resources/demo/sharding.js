@@ -17,9 +17,9 @@ export function showSharding({ nodes, observers }) {
   const styleOfOwner = (address) => (idle.includes(address) ? { name: `${styleOf(address).name} (no lease)`, color: "var(--line)" } : styleOf(address));
   const moved = ring.show(allocation, entities, serving.reading.membership.members, styleOfOwner);
   const total = `${formatNumber(entities.reduce((sum, count) => sum + count, 0))} entities (dots) are running.`;
-  const stayed = `The marked shards moved, and the other ${formatNumber(entities.length - moved)} stayed.`;
-  setText("ring-note", `${total} ${idle.length ? "The gray shards wait for an owner with a lease." : moved ? stayed : ""}`);
+  const used = allocation.ownerOfShard.filter((owner) => owner >= 0); // A shard that nothing uses may never get an owner.
+  const stayed = `The marked shards moved, and the other ${formatNumber(used.length - moved)} stayed.`;
+  setText("ring-note", `${total} ${idle.length ? "The shards of a node without a lease wait for an owner." : moved ? stayed : ""}`);
   const sharesByName = new Map(hosts.map((host, index) => [host?.name, allocation.ownerOfShard.filter((owner) => owner === index).length]));
-  const isOrphan = (owner) => owner >= 0 && !hosts[owner]?.hasLease; // A shard that nothing uses may never get an owner.
-  return { moved, orphans: allocation.ownerOfShard.filter(isOrphan).length, sharesByName };
+  return { moved, orphans: used.filter((owner) => !hosts[owner]?.hasLease).length, sharesByName };
 }

@@ -73,11 +73,13 @@ export async function playTour(current, narrate, showProgress, signal) {
 async function playSteps(tools) {
   const { current, alive, find, press, say, until } = tools;
   const isSettled = ({ orphans, visitsOwner }) => visitsOwner && alive().length >= 3 && alive().every((node) => node.hasLease && !node.status) && orphans === 0;
+  const shareOf = ({ name }) => current().sharesByName.get(name) ?? 0;
+  const isBalanced = (model) => isSettled(model) && Math.max(...alive().map(shareOf)) - Math.min(...alive().map(shareOf)) <= 1;
 
   say("counter", "Simulated visitors keep clicking on all nodes. One counter, Visits, stores each click before it replies.");
   await until("three healthy nodes", isSettled, READING_MILLIS);
   say("presence", "Each visitor is connected to one node, and so are you. The nodes share their lists, so each of them sees everyone.");
-  await until("three healthy nodes", isSettled, READING_MILLIS);
+  await until("the shards to move", isBalanced, READING_MILLIS); // Otherwise Visits could still move behind the cut.
 
   const near = current().visitsOwner;
   const far = alive().findLast((node) => node.name !== near).name;
@@ -91,8 +93,7 @@ async function playSteps(tools) {
   }
   say("sharding", `${far} restarts and joins as a new member. It takes over its share of the shards, and visitors connect to it again.`);
   await until(`${far} to start`, () => find(far)?.hasLease);
-  const shareOf = ({ name }) => current().sharesByName.get(name) ?? 0;
-  await until("the shards to move", (model) => isSettled(model) && Math.max(...alive().map(shareOf)) - Math.min(...alive().map(shareOf)) <= 1, READING_MILLIS);
+  await until("the shards to move", isBalanced, READING_MILLIS);
   await playKill(tools);
 }
 
