@@ -12,8 +12,7 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
 
     @Override
     public boolean hasOnPassivate() {
-        LocalEntities entities = mailbox.entities();
-        return !entities.isBuiltIn() && entities.typeContext().protocol().overrides("onPassivate");
+        return mailbox.entities().hasOnPassivate();
     }
 
     @Override

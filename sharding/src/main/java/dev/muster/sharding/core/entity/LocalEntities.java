@@ -77,6 +77,10 @@ public final class LocalEntities {
     private final boolean isThrottled;
     private final EntityMemory.@Nullable Account memory;
     private volatile long coarseNanos;
+
+    /** Null until the node first lacks a lease, because reflection fails on methods that name an absent class. */
+    private volatile @Nullable Boolean hasOnPassivate;
+
     private volatile @Nullable LongAdder arrivals;
 
     /** How many more entities {@link #tick} has to visit, because any of them may have changed since it was measured. */
@@ -213,6 +217,15 @@ public final class LocalEntities {
     /** Returns whether the type is one of Muster's own, such as that of locks. Those start even on a full node. */
     public boolean isBuiltIn() {
         return typeContext.typeName().startsWith("muster-");
+    }
+
+    boolean hasOnPassivate() {
+        Boolean known = hasOnPassivate;
+        if (known == null) {
+            known = !isBuiltIn() && typeContext.protocol().overrides("onPassivate");
+            hasOnPassivate = known;
+        }
+        return known;
     }
 
     /** Returns whether entities that cannot be evicted leave no room to start one of this type. */
