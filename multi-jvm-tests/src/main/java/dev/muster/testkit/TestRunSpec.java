@@ -1,5 +1,6 @@
 package dev.muster.testkit;
 
+import dev.muster.faults.Fault;
 import dev.muster.faults.FaultKind;
 import dev.muster.faults.FaultPlan;
 import dev.muster.faults.NetworkMode;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
@@ -162,17 +164,27 @@ record TestRunSpec(
     }
 
     /**
-     * Generates the plan for {@code seed}. An empty plan tests nothing, so the following seeds are tried until a plan
-     * has a fault.
+     * Generates the plan for {@code seed}. Short faults move no entity, so further plans are drawn until one has a
+     * crash or a long fault. If the kinds allow neither, any plan with a fault will do.
      */
     static FaultPlan generatePlan(long seed, List<String> names, Duration duration, Set<FaultKind> kinds) {
-        return LongStream.iterate(seed, each -> each + 1)
-                .limit(MAX_DRAWS)
+        List<FaultPlan> plans = LongStream.concat(LongStream.of(seed), new SplittableRandom(seed).longs(MAX_DRAWS))
                 .mapToObj(each -> FaultPlan.random(each, names, duration.toNanos(), kinds))
                 .filter(plan -> !plan.faults().isEmpty())
+                .toList();
+        return plans.stream()
+                .filter(plan -> plan.faults().stream().anyMatch(fault -> canCauseFailover(fault, duration)))
                 .findFirst()
+                .or(() -> plans.stream().findFirst())
                 .orElseThrow(() -> new IllegalArgumentException(
                         "faults of @ClusterProperty must include one for " + names.size() + " nodes, were " + kinds));
+    }
+
+    private static boolean canCauseFailover(Fault fault, Duration planDuration) {
+        FaultKind kind = fault.effect().kind();
+        return kind == FaultKind.CRASH
+                || kind == FaultKind.RESTART
+                || fault.durationNanos() >= planDuration.toNanos() / 4;
     }
 
     private static FaultPlan readPlan(Path file) {

@@ -4,6 +4,7 @@ import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
+import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
 import dev.muster.testkit.process.RemoteCall;
 import java.io.Serializable;
@@ -19,21 +20,34 @@ record Workload<E extends Entity<E>>(
     /** Short, so that a client of a partitioned node soon retries through another one. */
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Returns true if the entity has accepted the request, and false if it has rejected it. */
-    boolean write(Node node, String id, String key) throws Exception {
+    enum Answer {
+        ACCEPTED,
+        REJECTED,
+        FAILED
+    }
+
+    /** Returns how the runtime names an entity, and throws if its type cannot take idempotency keys. */
+    String describe(Node node, String id) {
+        EntityRef<E> entity = node.entity(type, id);
+        OnceRef<E> unused = entity.once("unused");
+        return entity.toString();
+    }
+
+    Answer write(Node node, String id, String key) throws Exception {
         try {
             node.entity(type, id)
                     .once(key)
                     .ask(callTestCode("request", request, id, id), ATTEMPT_TIMEOUT)
                     .toCompletableFuture()
                     .get();
-            return true;
+            return Answer.ACCEPTED;
         } catch (ExecutionException failure) {
             if (!(failure.getCause() instanceof EntityException cause)) {
                 throw failure;
             }
             return switch (cause.reason()) {
-                case REJECTED -> false;
+                case REJECTED -> Answer.REJECTED;
+                case ENTITY_FAILED -> Answer.FAILED;
                 case KEY_REUSED ->
                     throw new IllegalArgumentException(
                             "request must return an equal request for [" + id + "] each time, because a retry calls it"

@@ -2,9 +2,9 @@ package dev.muster.testkit;
 
 import dev.muster.faults.FaultPlan;
 import dev.muster.runtime.Node;
-import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
+import dev.muster.testkit.Workload.Answer;
 import dev.muster.testkit.control.RefusedCallException;
 import dev.muster.testkit.history.Checks;
 import dev.muster.testkit.history.Consistency;
@@ -13,17 +13,15 @@ import dev.muster.testkit.history.Operation;
 import dev.muster.testkit.history.Report;
 import dev.muster.testkit.history.Result;
 import dev.muster.testkit.history.Verdict;
-import dev.muster.testkit.monitor.ClusterMonitor;
 import dev.muster.testkit.process.RemoteCall;
 import dev.muster.testkit.process.RemoteCallException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -35,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs {@link Cluster#checkWorkload}. Every node has writers and a reader, each on a thread of its own, so a call that
  * waits for a failed node does not stop the others. A writer retries through the other nodes until it has an answer,
- * so no write's outcome is unknown and the final count can be checked exactly. A reader never switches nodes, because
+ * so the final count can be checked exactly, unless an entity has stored a failure as the reply to a key. A reader never switches nodes, because
  * it must keep reading from a faulty node to catch that node's stale reads.
  */
 final class WorkloadDriver {
@@ -61,7 +59,7 @@ final class WorkloadDriver {
     private final AtomicLong keyCount = new AtomicLong();
     private final AtomicLong acceptedCount = new AtomicLong();
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-    private final Map<String, RuntimeException> entityFailuresById = new ConcurrentHashMap<>();
+    private final Set<String> entityNames = new HashSet<>();
     private volatile @Nullable RuntimeException lastFailure;
     private volatile boolean isStopping;
 
@@ -79,6 +77,8 @@ final class WorkloadDriver {
     void run(FaultPlan plan) {
         cluster.faults().requireUsable(plan);
         cluster.awaitAllUp();
+        Workload<?> calls = workload;
+        ids.forEach(id -> entityNames.add(cluster.awake().get(0).call(node -> calls.describe(node, id))));
         ids.forEach(this::recordInitialCount);
         try {
             startClients();
@@ -156,16 +156,22 @@ final class WorkloadDriver {
         String key = name + "-" + keyCount.incrementAndGet();
         long operation = history.invoke(client, new Operation.CounterAdd(counterOf(id), 1));
         List<ClusterNode> nodes = cluster.nodes();
-        Optional<Boolean> isAccepted = tryCall(first, id, node -> calls.write(node, id, key));
-        for (int next = nodes.indexOf(first) + 1; isAccepted.isEmpty(); next++) {
-            pause(pauseMillis);
-            isAccepted = tryCall(nodes.get(next % nodes.size()), id, node -> calls.write(node, id, key));
+        Optional<Answer> answer = Optional.empty();
+        for (int next = nodes.indexOf(first); answer.isEmpty(); next++) {
+            boolean isRecovered = isStopping;
+            answer = tryCall(nodes.get(next % nodes.size()), node -> calls.write(node, id, key))
+                    .filter(found -> found != Answer.FAILED || isRecovered); // A fault can fail an entity too.
+            if (answer.isEmpty()) {
+                pause(pauseMillis);
+            }
         }
-        if (isAccepted.orElseThrow()) {
-            history.ok(operation, new Result.Done());
-            acceptedCount.incrementAndGet();
-        } else {
-            history.fail(operation, "rejected");
+        switch (answer.orElseThrow()) {
+            case ACCEPTED -> {
+                history.ok(operation, new Result.Done());
+                acceptedCount.incrementAndGet();
+            }
+            case REJECTED -> history.fail(operation, "rejected");
+            case FAILED -> history.info(operation, "the entity failed");
         }
     }
 
@@ -179,47 +185,40 @@ final class WorkloadDriver {
 
     private Optional<Long> tryRead(ClusterNode via, String id) {
         Workload<?> calls = workload;
-        return tryCall(via, id, node -> calls.read(node, id));
+        return tryCall(via, node -> calls.read(node, id));
     }
 
     /** Returns an empty result if the call has failed, and records a failure that should end the workload. */
-    private <R> Optional<R> tryCall(ClusterNode via, String id, RemoteCall<Node, R> call) {
+    private <R> Optional<R> tryCall(ClusterNode via, RemoteCall<Node, R> call) {
         try {
             return Optional.of(via.call(call, CALL_TIMEOUT));
         } catch (RuntimeException thrown) {
             String remoteType = thrown instanceof RemoteCallException remote ? remote.remoteType() : "";
             if (thrown instanceof RefusedCallException || FINAL_FAILURES.contains(remoteType)) {
                 failure.compareAndSet(null, thrown);
-            } else if (remoteType.equals(EntityFailed.class.getName())) {
-                entityFailuresById.put(id, thrown);
             }
             lastFailure = thrown;
             return Optional.empty();
         }
     }
 
-    /** A fault can fail an entity too, so such a failure counts only if that entity has thrown. */
-    private @Nullable Throwable findFailure() {
-        Throwable first = failure.get();
-        ClusterMonitor monitor = cluster.recorder().monitor();
-        return first != null
-                ? first
-                : entityFailuresById.values().stream()
-                        .filter(failed -> monitor.namesFailedEntity(String.valueOf(failed.getMessage())))
-                        .findFirst()
-                        .orElse(null);
+    private boolean hasEntityThrown() {
+        return cluster.recorder().monitor().hasAnyThrown(entityNames);
     }
 
     private void requireNoFailure() {
-        Throwable found = findFailure();
+        Throwable found = failure.get();
         if (found != null) {
             throw new AssertionError("A call of the workload failed: " + found.getMessage(), found);
+        } else if (hasEntityThrown()) {
+            throw new AssertionError("An entity of the workload has thrown an exception");
         }
     }
 
     private void await(String description, Duration timeout, BooleanSupplier condition) {
         try {
-            cluster.await(description, timeout, () -> findFailure() != null || condition.getAsBoolean());
+            cluster.await(
+                    description, timeout, () -> failure.get() != null || hasEntityThrown() || condition.getAsBoolean());
         } catch (AssertionError timedOut) {
             Optional.ofNullable(lastFailure).ifPresent(timedOut::addSuppressed);
             throw timedOut;

@@ -1,7 +1,11 @@
 package dev.muster.testkit;
 
 import dev.muster.sharding.EventSourcedEntity;
+import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Request;
+import dev.muster.sharding.Waiting;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** An event-sourced counter, into which a test can plant a bug. */
 final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
@@ -16,8 +20,13 @@ final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
         /** Queries read a field that a recovery does not restore, which only a fault reveals. */
         CACHES_THE_TOTAL,
         THROWS_AT_THREE,
+        THROWS_AFTER_COMMIT,
+        /** The first request waits for two pipes. One fails as it would in a partition, while the other is unfinished. */
+        PIPE_FAILS_ONCE,
         REJECTS_FROM_THREE
     }
+
+    private static final AtomicBoolean HAS_PIPED = new AtomicBoolean();
 
     private long cachedTotal;
 
@@ -32,6 +41,16 @@ final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
                 throw new IllegalStateException("planted");
             } else if (bug == Bug.REJECTS_FROM_THREE && state() >= 3) {
                 return reject("full");
+            } else if (bug == Bug.PIPE_FAILS_ONCE && !HAS_PIPED.getAndSet(true)) {
+                pipe(new CompletableFuture<Void>(), result -> new Get());
+                pipe(CompletableFuture.failedFuture(new NotOwner("planted")), result -> new Get());
+                return replyLater(new Waiting<>());
+            } else if (bug == Bug.THROWS_AFTER_COMMIT && state() == 3) {
+                return persist(new Added(add.by()))
+                        .thenRun(total -> {
+                            throw new IllegalStateException("planted");
+                        })
+                        .thenReply(total -> total);
             }
             cachedTotal += add.by();
             return persist(new Added(add.by())).thenReply(total -> total);

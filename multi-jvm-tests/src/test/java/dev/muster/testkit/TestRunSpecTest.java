@@ -14,7 +14,7 @@ class TestRunSpecTest {
     private static final Duration DURATION = Duration.ofSeconds(20);
 
     @Test
-    void a_generated_plan_is_never_empty_and_uses_its_own_seed_if_possible() {
+    void a_generated_plan_has_a_long_fault_and_uses_its_own_seed_if_possible() {
         List<String> names = List.of("n1", "n2", "n3");
         Set<FaultKind> kinds = Set.of(FaultKind.CUT);
 
@@ -22,11 +22,26 @@ class TestRunSpecTest {
             FaultPlan ofSeed = FaultPlan.random(seed, names, DURATION.toNanos(), kinds);
             FaultPlan drawn = TestRunSpec.generatePlan(seed, names, DURATION, kinds);
 
-            assertThat(drawn.faults()).as("seed %d", seed).isNotEmpty();
-            assertThat(ofSeed.faults().isEmpty() || drawn.equals(ofSeed))
+            assertThat(hasLongFault(drawn)).as("seed %d", seed).isTrue();
+            assertThat(!hasLongFault(ofSeed) || drawn.equals(ofSeed))
                     .as("seed %d", seed)
                     .isTrue();
         }
+    }
+
+    @Test
+    void a_plan_of_instant_faults_is_never_empty() {
+        for (long seed = 0; seed < 20; seed++) {
+            assertThat(TestRunSpec.generatePlan(seed, List.of("n1", "n2"), DURATION, Set.of(FaultKind.RESET))
+                            .faults())
+                    .isNotEmpty();
+        }
+    }
+
+    private static boolean hasLongFault(FaultPlan plan) {
+        return plan.faults().stream()
+                .anyMatch(
+                        fault -> fault.durationNanos() >= Duration.ofSeconds(5).toNanos());
     }
 
     @Test

@@ -50,6 +50,20 @@ class WorkloadIT {
         }
     }
 
+    static final class ThrowingAfterCommit implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            node.entity(Counter.class, () -> new Counter(Counter.Bug.THROWS_AFTER_COMMIT));
+        }
+    }
+
+    static final class FailingReplies implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            node.entity(Counter.class, () -> new Counter(Counter.Bug.PIPE_FAILS_ONCE));
+        }
+    }
+
     static final class Rejecting implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {
@@ -100,7 +114,7 @@ class WorkloadIT {
         String firstLine = "Counter [home] on n1 threw java.lang.IllegalStateException: planted";
         assertThat(launched.failure())
                 .hasMessageStartingWith(firstLine + "\n\tat " + Counter.class.getName())
-                .hasMessageContaining("A call of the workload failed");
+                .hasMessageContaining("An entity of the workload has thrown");
         assertThat(launched.printed()).contains(" failed: java.lang.AssertionError: " + firstLine);
     }
 
@@ -167,6 +181,38 @@ class WorkloadIT {
 
         long queries = cluster.node("n1").call(node -> QUERIES.get());
         assertThat(queries).isGreaterThan(1);
+    }
+
+    @Test
+    @Tag("extended")
+    @ClusterTest(nodes = 1, setup = ThrowingAfterCommit.class)
+    void an_exception_that_no_caller_sees_fails_the_workload(Cluster cluster) {
+        assertThatThrownBy(() -> countVisits(cluster, NO_FAULTS))
+                .hasMessageContaining("An entity of the workload has thrown");
+    }
+
+    @Test
+    @Tag("extended")
+    @ClusterTest(nodes = 1, setup = FailingReplies.class)
+    void a_failure_that_is_stored_under_a_key_is_an_unknown_outcome(Cluster cluster, History history) {
+        countVisits(cluster, NO_FAULTS);
+
+        assertThat(history.transcript().events())
+                .anyMatch(event -> event instanceof Event.Ended ended
+                        && ended.outcome().equals(new Outcome.Unknown("the entity failed")));
+    }
+
+    @Test
+    @Tag("extended")
+    @ClusterTest(nodes = 1, entities = SingleOwnerIT.Ticker.class)
+    void an_entity_that_stores_nothing_is_refused_at_once(Cluster cluster) {
+        assertThatThrownBy(() -> cluster.checkWorkload(
+                        NO_FAULTS,
+                        SingleOwnerIT.Ticker.class,
+                        List.of("a"),
+                        id -> new SingleOwnerIT.Ticker.Tick(),
+                        ticker -> 0))
+                .hasMessageContaining("Ticker stores nothing");
     }
 
     private static void countWith(Cluster cluster, RemoteCall<EntityRef<Counter>, Number> query) {

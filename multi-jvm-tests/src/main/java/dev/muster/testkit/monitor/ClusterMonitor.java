@@ -1,6 +1,7 @@
 package dev.muster.testkit.monitor;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -89,9 +90,9 @@ public final class ClusterMonitor {
         return flushedNanosByNode.getOrDefault(node, Long.MIN_VALUE) >= requestNanos;
     }
 
-    /** Returns whether the message of a failure names an entity whose own code has thrown. */
-    public synchronized boolean namesFailedEntity(String message) {
-        return failedSubjects.stream().anyMatch(message::contains);
+    /** Returns whether the code of one of these entities, named as in {@code Account [a]}, has thrown. */
+    public synchronized boolean hasAnyThrown(Set<String> entities) {
+        return !Collections.disjoint(entities, failedSubjects);
     }
 
     /** Describes the first two instances of an entity that were found to overlap. */
