@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * If the function throws or blocks, that entity is listed in the {@link ViewStatus} and the others are not affected.
  *
  * <p>A view builds itself from the existing entities when it is new, and again when its row class, its indexes or its
- * {@link #version} have changed. After a release that changes its code, it recomputes its rows while it serves. Immutable.
+ * {@link #version} have changed. After any other release, it recomputes its rows while it serves. Immutable.
  *
  * @param <R> the class of the rows, which follows the rules for an entity's state and has at most 16 KiB when encoded
  */

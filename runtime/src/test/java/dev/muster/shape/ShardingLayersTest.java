@@ -98,7 +98,7 @@ class ShardingLayersTest {
             runtime.schedule:       core.behavior.OutboxController foundation.protocol spi.WorkflowStart
             runtime.startup:        pekko.PekkoVersionCheck
             runtime.store:          core.journal
-            runtime.view:           classfile testkit.simulation foundation.protocol.ShardingStats
+            runtime.view:           testkit.simulation foundation.protocol.ShardingStats
             runtime.web:            foundation.codec.TypeCodec foundation.json foundation.request.UnkeyedAsk
             client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
             client:                 spi.WorkflowRuntime

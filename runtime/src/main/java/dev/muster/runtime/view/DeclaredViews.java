@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -70,10 +71,10 @@ final class DeclaredViews {
         }
     }
 
-    /** Sets the code that all members with this view have, or {@link FillPosition#MIXED_CODE}. */
-    void setSharedCode(LocalView<?> view, String code) {
-        view.setSharedCode(code);
-        workerOf(view).flatMap(ViewWorker::filler).ifPresent(filler -> filler.setSharedCode(code));
+    /** Sets the {@linkplain CodeHash codes} of the members that declare a view. */
+    void setMemberCodes(LocalView<?> view, Set<String> codes) {
+        view.setMemberCodes(codes);
+        workerOf(view).flatMap(ViewWorker::filler).ifPresent(filler -> filler.setMemberCodes(codes));
     }
 
     /** Replaces the worker of a view, if this node runs one. */

@@ -8,28 +8,30 @@ import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * How far a {@link TableFiller} has come. The stored scan position is the {@code scan}, followed by the Base64 ids of
  * the entities that are polled, each after a space. An empty id means that there are too many to list. The
- * {@code code} is stored like such an id. A worker of 439c92586, whose code is unknown, polls it once and drops it.
+ * {@code codes} are stored like such ids, which a worker of 439c92586 polls once and then drops.
  *
  * @param offset in the change log
  * @param scan the cursor in the list of ids, {@link #SCAN_START} or {@link #SCAN_END}
- * @param code the hash of the only code that has computed rows since the latest scan began, or {@link #MIXED_CODE}
+ * @param codes the {@link CodeHash} of each member that may have written rows since the latest scan began
  * @param finishedPasses counts the passes over the ids and the failures; it is not stored
  */
-record FillPosition(String offset, String scan, boolean isReady, String code, long finishedPasses) {
-    static final String MIXED_CODE = "";
+record FillPosition(String offset, String scan, boolean isReady, Set<String> codes, long finishedPasses) {
+    /** Stands for the code of a node of 439c92586. */
+    static final String UNKNOWN_CODE = "unknown";
 
     private static final String CODE_PREFIX = "muster-view-code-";
     private static final String SCAN_START = "<";
     private static final String SCAN_END = ">";
 
     static FillPosition beginAt(String offset) {
-        return new FillPosition(offset, SCAN_START, false, MIXED_CODE, 0);
+        return new FillPosition(offset, SCAN_START, false, Set.of(), 0);
     }
 
     /** Returns empty if the table has not been started. */
@@ -37,13 +39,13 @@ record FillPosition(String offset, String scan, boolean isReady, String code, lo
         if (stored.scanPosition().isEmpty()) {
             return Optional.empty();
         }
-        String code = storedIdsOf(stored)
+        Set<String> codes = storedIdsOf(stored)
                 .filter(id -> id.startsWith(CODE_PREFIX))
                 .map(id -> id.substring(CODE_PREFIX.length()))
-                .findFirst()
-                .orElse(MIXED_CODE);
-        return Optional.of(
-                new FillPosition(stored.offset(), stored.scanPosition().split(" ", 2)[0], stored.isReady(), code, 0));
+                .collect(Collectors.toSet());
+        String scan = stored.scanPosition().split(" ", 2)[0];
+        return Optional.of(new FillPosition(
+                stored.offset(), scan, stored.isReady(), codes.isEmpty() ? Set.of(UNKNOWN_CODE) : codes, 0));
     }
 
     static List<String> polledIdsOf(Progress stored) {
@@ -57,10 +59,9 @@ record FillPosition(String offset, String scan, boolean isReady, String code, lo
     }
 
     Progress toProgress(Collection<String> polledIds) {
-        Stream<String> codeId = code.equals(MIXED_CODE) ? Stream.empty() : Stream.of(CODE_PREFIX + code);
         return new Progress(
                 offset,
-                Stream.concat(codeId, polledIds.stream())
+                Stream.concat(codes.stream().sorted().map(CODE_PREFIX::concat), polledIds.stream())
                         .map(id -> " " + Base64.getEncoder().encodeToString(id.getBytes(UTF_8)))
                         .collect(Collectors.joining("", scan, "")),
                 isReady);
@@ -75,21 +76,20 @@ record FillPosition(String offset, String scan, boolean isReady, String code, lo
     }
 
     FillPosition withOffset(String newOffset) {
-        return new FillPosition(newOffset, scan, isReady, code, finishedPasses);
+        return new FillPosition(newOffset, scan, isReady, codes, finishedPasses);
     }
 
     /** Moves the scan to a cursor, or to its end if there is none. */
     FillPosition withScanCursor(Optional<String> cursor) {
-        return new FillPosition(offset, cursor.orElse(SCAN_END), isReady, code, finishedPasses);
+        return new FillPosition(offset, cursor.orElse(SCAN_END), isReady, codes, finishedPasses);
     }
 
-    FillPosition withCode(String newCode) {
-        return new FillPosition(offset, scan, isReady, newCode, finishedPasses);
+    FillPosition withCodes(Set<String> newCodes) {
+        return new FillPosition(offset, scan, isReady, newCodes, finishedPasses);
     }
 
-    /** Forgets the code unless all members still share it. */
-    FillPosition retainCode(String sharedCode) {
-        return code.equals(sharedCode) ? this : withCode(MIXED_CODE);
+    FillPosition withCodesAdded(Set<String> added) {
+        return withCodes(Stream.concat(codes.stream(), added.stream()).collect(Collectors.toSet()));
     }
 
     FillPosition withScanRestarted() {
@@ -97,10 +97,10 @@ record FillPosition(String offset, String scan, boolean isReady, String code, lo
     }
 
     FillPosition withPassFinished() {
-        return new FillPosition(offset, scan, isReady, code, finishedPasses + 1);
+        return new FillPosition(offset, scan, isReady, codes, finishedPasses + 1);
     }
 
     FillPosition asReady() {
-        return new FillPosition(offset, scan, true, code, finishedPasses);
+        return new FillPosition(offset, scan, true, codes, finishedPasses);
     }
 }

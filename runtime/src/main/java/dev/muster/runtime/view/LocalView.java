@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
@@ -48,7 +49,7 @@ final class LocalView<R> {
     /** Why no query can be answered, or null. */
     private volatile @Nullable String obstacle;
 
-    private volatile String sharedCode = FillPosition.MIXED_CODE;
+    private volatile Set<String> memberCodes = Set.of();
 
     /** Creates a view. Without a budget it loads no entities, and only answers from rows that a test has written. */
     LocalView(ViewDefinition<R> definition, TableName tableName, ViewHost host, @Nullable LoadBudget budget) {
@@ -61,12 +62,12 @@ final class LocalView<R> {
         this.watches = new PageWatches<>(this);
     }
 
-    String sharedCode() {
-        return sharedCode;
+    Set<String> memberCodes() {
+        return memberCodes;
     }
 
-    void setSharedCode(String code) {
-        sharedCode = code;
+    void setMemberCodes(Set<String> codes) {
+        memberCodes = codes;
     }
 
     CompletionStage<ViewPage<R>> page(PageRequest request, List<String> includedIds) {
@@ -193,9 +194,14 @@ final class LocalView<R> {
                             true)))
                     .thenAccept(loaded -> requireRow(id, loaded).ifPresent(rows::add)));
         }
-        return loads.thenCompose(loaded -> rows.isEmpty()
-                ? completedFuture(true)
-                : fromStore(() -> host.store().write(table.id(), rows)));
+        return loads.thenCompose(loaded -> rows.isEmpty() ? completedFuture(true) : write(table, rows));
+    }
+
+    /** A removed node must not replace the rows that a later release has recomputed. */
+    private CompletableFuture<Boolean> write(Table table, List<Row> rows) {
+        return host.hasLease()
+                ? fromStore(() -> host.store().write(table.id(), rows))
+                : failedFuture(unavailable("this node has no lease, which including(...) needs", null));
     }
 
     private Optional<Row> requireRow(String id, Loaded loaded) {

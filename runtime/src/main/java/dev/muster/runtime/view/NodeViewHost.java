@@ -1,5 +1,6 @@
 package dev.muster.runtime.view;
 
+import dev.muster.membership.NodeLease;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.persistence.reading.StoreReader;
@@ -21,6 +22,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 
 /** Runs views on a real node. Thread safe. */
 final class NodeViewHost implements ViewHost {
@@ -67,6 +69,11 @@ final class NodeViewHost implements ViewHost {
             busyUntilNanos = nowNanos + BUSY_TIME.toNanos();
         }
         return nowNanos - busyUntilNanos < 0;
+    }
+
+    @Override
+    public boolean hasLease() {
+        return NodeLease.of(Adapter.toTyped(system)).isValid();
     }
 
     @Override

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
@@ -261,7 +262,7 @@ public final class NodeViews implements AutoCloseable {
             boolean isSuperseded =
                     views.workerOf(view).filter(ViewWorker::hasBeenSuperseded).isPresent();
             boolean isChosen = choice.shouldRun(view.tableName(), ranking.indexOf(cluster.selfAddress()), isSuperseded);
-            views.setSharedCode(view, findSharedCode(view, state));
+            views.setMemberCodes(view, findCodes(view.tableName(), state));
             views.setAssigned(view, isChosen);
             if (ranking.size() > 1) {
                 views.workerOf(view)
@@ -300,12 +301,11 @@ public final class NodeViews implements AutoCloseable {
         }
     }
 
-    private static String findSharedCode(LocalView<?> view, CurrentClusterState state) {
-        TableName table = view.tableName();
-        boolean isShared = membersOf(state).stream()
+    private static Set<String> findCodes(TableName table, CurrentClusterState state) {
+        return membersOf(state).stream()
                 .filter(member -> member.hasRole(table.role()))
-                .allMatch(member -> member.hasRole(table.roleWithCode(view.definition())));
-        return isShared ? view.definition().codeHash() : FillPosition.MIXED_CODE;
+                .map(member -> CodeRoles.codeIn(member.getRoles()))
+                .collect(Collectors.toSet());
     }
 
     private List<Address> findCandidates(TableName table, CurrentClusterState state) {

@@ -42,12 +42,16 @@ final class SimulatedViewHost implements ViewHost, ChangeLog, CommittedStates.So
     private int deliveredOffset;
 
     SimulatedViewHost(
-            SimulatedNode node, String view, SimulatedViewStore.Database database, SimulatedChangeLog changes) {
+            SimulatedNode node,
+            String view,
+            SimulatedViewStore.Database database,
+            SimulatedChangeLog changes,
+            Runnable onIncluded) {
         this.node = node;
         this.reads = new SimulatedReads(node, "view [" + view + "]");
         this.database = database;
         this.changes = changes;
-        this.store = new SimulatedViewStore(database, reads);
+        this.store = new SimulatedViewStore(database, reads, onIncluded);
     }
 
     /** Returns whether a filler on this host has been told of, or has read, every change of its type. */
@@ -66,6 +70,12 @@ final class SimulatedViewHost implements ViewHost, ChangeLog, CommittedStates.So
     @Override
     public Platform platform() {
         return node.cluster().scheduler();
+    }
+
+    /** {@link SimulatedViews} repairs the writes of a replaced release, so that a test can keep its queries. */
+    @Override
+    public boolean hasLease() {
+        return true;
     }
 
     @Override

@@ -8,8 +8,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** A simulated node's connection to the rows in memory, with latency and faults. Not thread safe. */
-record SimulatedViewStore(Database database, SimulatedReads connection) implements ViewStore {
+/**
+ * A simulated node's connection to the rows in memory, with latency and faults. Not thread safe.
+ *
+ * @param onIncluded runs when a query writes rows
+ */
+record SimulatedViewStore(Database database, SimulatedReads connection, Runnable onIncluded) implements ViewStore {
     /** The rows that all nodes of a simulation share. */
     static final class Database {
         private final ViewStore memory = new InMemoryViewStore();
@@ -76,7 +80,10 @@ record SimulatedViewStore(Database database, SimulatedReads connection) implemen
 
     @Override
     public CompletableFuture<Boolean> write(long table, List<Row> rows) {
-        return change(memory -> memory.write(table, rows));
+        return change(memory -> {
+            onIncluded.run();
+            return memory.write(table, rows);
+        });
     }
 
     @Override

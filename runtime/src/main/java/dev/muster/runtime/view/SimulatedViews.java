@@ -3,15 +3,18 @@ package dev.muster.runtime.view;
 import dev.muster.persistence.view.ViewStore.Table;
 import dev.muster.runtime.ViewQuery;
 import dev.muster.runtime.ViewStatus;
+import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -28,7 +31,8 @@ public final class SimulatedViews {
     /** The test keeps its queries and watches when the release changes, so the nodes of all releases stay here. */
     private final Map<SimulatedNode, DeclaredViews> testNodes = new LinkedHashMap<>();
 
-    private final Map<Class<?>, String> codeByFunction = new HashMap<>();
+    private final IdentityHashMap<SimulatedApplication, String> codeByRelease = new IdentityHashMap<>();
+    private int lateWrites;
 
     private SimulatedViews(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -108,26 +112,39 @@ public final class SimulatedViews {
     }
 
     private DeclaredViews declare(SimulatedNode node, Map<ViewDefinition<?>, TableName> tables) {
-        return new DeclaredViews(tables, table -> new SimulatedViewHost(node, table.view(), database, changes));
+        return new DeclaredViews(
+                tables,
+                table -> new SimulatedViewHost(node, table.view(), database, changes, () -> onIncluded(node, table)));
     }
 
-    /** The releases of a test share their class files, so each function's own class stands for its code. */
-    private String findSharedCode(LocalView<?> view) {
-        Class<?> function = view.definition().functionClass();
-        boolean isShared = members.values().stream()
-                .flatMap(views -> views.all().stream())
-                .filter(other -> other.tableName().equals(view.tableName()))
-                .allMatch(other -> other.definition().functionClass() == function);
-        return isShared
-                ? codeByFunction.computeIfAbsent(function, first -> Integer.toString(codeByFunction.size()))
-                : FillPosition.MIXED_CODE;
+    private void onIncluded(SimulatedNode writer, TableName table) {
+        if (!findCodes(table).contains(codeOf(writer))) {
+            lateWrites++;
+            assignWorkers();
+        }
+    }
+
+    /** Each late write counts as a further release that has gone, so the rows are recomputed after it. */
+    private Set<String> findCodes(TableName table) {
+        Set<String> codes = new HashSet<>(Set.of("late " + lateWrites));
+        members.forEach((member, views) -> {
+            if (views.all().stream().anyMatch(view -> view.tableName().equals(table))) {
+                codes.add(codeOf(member));
+            }
+        });
+        return codes;
+    }
+
+    /** The releases of a test share their class files, so each counts as other code. */
+    private String codeOf(SimulatedNode node) {
+        return codeByRelease.computeIfAbsent(node.application(), first -> "release " + codeByRelease.size());
     }
 
     private void assignWorkers() {
         List<TableName> assigned = new ArrayList<>();
         for (DeclaredViews views : members.values()) {
             for (LocalView<?> view : views.all()) {
-                views.setSharedCode(view, findSharedCode(view));
+                views.setMemberCodes(view, findCodes(view.tableName()));
                 views.setAssigned(view, !assigned.contains(view.tableName()));
                 assigned.add(view.tableName());
             }

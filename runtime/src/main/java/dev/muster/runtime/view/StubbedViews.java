@@ -31,7 +31,8 @@ public final class StubbedViews {
     public <R> ViewQuery<R> query(ViewDefinition<R> view) {
         return IndexedQuery.all((LocalView<R>) views.computeIfAbsent(tableOf(view), table -> {
             database.writeReady(table.text(), List.of());
-            ViewHost host = new SimulatedViewHost(node, view.name(), database, new SimulatedChangeLog(node.cluster()));
+            ViewHost host = new SimulatedViewHost(
+                    node, view.name(), database, new SimulatedChangeLog(node.cluster()), () -> {});
             return new LocalView<>(view, table, host, null);
         }));
     }

@@ -46,8 +46,8 @@ import org.slf4j.Logger;
  * <p>One pass runs at a time: the scan of the ids, or a retry of all failed entities. It ends when its last checkpoint
  * has been committed. Retries also poll the workflows that write patches, which the change log does not report.
  *
- * <p>Releases with different code can share a table, and any of their nodes may write a row. Once all members have the
- * same code again, a further scan therefore recomputes every row, while the table stays ready.
+ * <p>Releases with different code can share a table, and any of their nodes may write a row. Once the last member with
+ * some code has gone, a further scan therefore recomputes every row, while the table stays ready.
  */
 final class TableFiller {
     private static final Logger LOG = OneLineLogger.of(TableFiller.class);
@@ -103,8 +103,8 @@ final class TableFiller {
     /** The position up to which everything has been loaded. */
     private FillPosition loaded;
 
-    /** The code of all members that declare the table, or {@link FillPosition#MIXED_CODE}. */
-    private String sharedCode;
+    /** The {@link CodeHash} of each member that declares the table. */
+    private Set<String> memberCodes;
 
     private Pass pass;
     private long handledPasses;
@@ -148,8 +148,8 @@ final class TableFiller {
         this.counters = view.counters();
         this.idSource = view.idSource();
         this.table = table;
-        this.sharedCode = view.sharedCode();
-        this.queued = position.retainCode(sharedCode);
+        this.memberCodes = view.memberCodes();
+        this.queued = position.withCodesAdded(memberCodes);
         this.loaded = queued;
         this.pass = position.isScanning() ? Pass.SCANNING : Pass.RETRYING;
         this.hasStoreFailed = position.isScanning() && table.problemCount() > 0; // An earlier filler knew why.
@@ -177,11 +177,11 @@ final class TableFiller {
         }
     }
 
-    synchronized void setSharedCode(String code) {
-        if (!code.equals(sharedCode)) {
+    synchronized void setMemberCodes(Set<String> codes) {
+        if (!codes.equals(memberCodes)) {
             resume(() -> {
-                sharedCode = code;
-                addToPass(List.of(), false, queued.retainCode(code));
+                memberCodes = codes;
+                addToPass(List.of(), false, queued.withCodesAdded(codes));
                 if (pass == Pass.SCHEDULED && hasRowsOfOtherCode()) {
                     pass = Pass.NONE; // The next commit schedules an earlier one.
                 }
@@ -190,7 +190,7 @@ final class TableFiller {
     }
 
     private boolean hasRowsOfOtherCode() {
-        return queued.isReady() && !queued.code().equals(sharedCode);
+        return queued.isReady() && !memberCodes.containsAll(queued.codes());
     }
 
     synchronized void stop() {
@@ -317,6 +317,9 @@ final class TableFiller {
 
     private void onPassCommitted() {
         pass = Pass.NONE;
+        if (isRescanning) {
+            LOG.info("Recomputed the rows of the view [{}]", name.view());
+        }
         lacksPolledIds &= !isRescanning;
         isRescanning = false;
         boolean mayImprove = table.problemCount() > 0 && hasStoreFailed;
@@ -345,9 +348,9 @@ final class TableFiller {
             }
             isRescanning = lacksPolledIds && queued.isReady();
             if (hasRowsOfOtherCode()) {
-                LOG.info("Recomputing the rows of the view [{}], because its code has changed", name.view());
+                LOG.info("Recomputing the rows of the view [{}], because the code has changed", name.view());
                 isRescanning = true;
-                queued = queued.withCode(sharedCode);
+                queued = queued.withCodes(memberCodes);
                 polledVersions.replaceAll((id, version) -> 0L);
             }
             pass = isRescanning ? Pass.SCANNING : Pass.RETRYING;
@@ -432,7 +435,7 @@ final class TableFiller {
         loaded = queue.takePassed().orElse(loaded);
         FillPosition position = loaded;
         Progress stored = table.progress();
-        Progress progress = position.retainCode(sharedCode)
+        Progress progress = position.withCodesAdded(queued.codes())
                 .toProgress(
                         lacksPolledIds || polledVersions.size() > MAX_STORED_POLLED_IDS
                                 ? List.of(UNLISTED)

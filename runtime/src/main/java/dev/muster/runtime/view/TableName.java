@@ -79,9 +79,4 @@ public record TableName(String view, String fingerprint, String entityType, Stri
     public String role() {
         return ROLE_PREFIX + fingerprint;
     }
-
-    /** Returns the further role of those members that compute the rows with a certain code. */
-    String roleWithCode(ViewDefinition<?> view) {
-        return role() + "-" + view.codeHash();
-    }
 }

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.runtime.View;
 import dev.muster.sharding.bridge.ValueCodec;
-import dev.muster.sharding.classfile.CodeDigest;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -32,9 +31,6 @@ public final class ViewDefinition<R> {
 
     /** Null if the application has not declared it. */
     private final @Nullable ViewAccess<R> access;
-
-    /** Null until it is needed, because the test kit does not read class files. */
-    private @Nullable String codeHash;
 
     /** What the factory methods of a view are given. */
     private record Rows<R>(
@@ -143,6 +139,10 @@ public final class ViewDefinition<R> {
         return rows.entityClass();
     }
 
+    Class<?> functionClass() {
+        return rows.functionClass();
+    }
+
     Class<R> rowClass() {
         return rows.rowClass();
     }
@@ -175,19 +175,6 @@ public final class ViewDefinition<R> {
     String fingerprint(String entityInterpretation) {
         byte[] hash = KeyEncoding.sha256((describe() + "\n" + entityInterpretation).getBytes(UTF_8));
         return HexFormat.of().formatHex(hash, 0, FINGERPRINT_BYTES);
-    }
-
-    Class<?> functionClass() {
-        return rows.functionClass();
-    }
-
-    /** Returns a hash of the code that computes the rows. */
-    synchronized String codeHash() {
-        if (codeHash == null) {
-            byte[] digest = CodeDigest.of(List.of(functionClass(), entityClass(), rowClass()));
-            codeHash = HexFormat.of().formatHex(digest, 0, FINGERPRINT_BYTES);
-        }
-        return codeHash;
     }
 
     private String describe() {

@@ -37,9 +37,7 @@ public final class ViewFeature implements NodeFeature {
     @Override
     public List<String> configure(Config config, List<EntityType<?>> hosted, ProtocolTable protocol) {
         tables = declarations.tables(hosted, protocol);
-        return tables.entrySet().stream()
-                .flatMap(view ->
-                        Stream.of(view.getValue().role(), view.getValue().roleWithCode(view.getKey())))
+        return Stream.concat(tables.values().stream().map(TableName::role), CodeRoles.of(tables.keySet()).stream())
                 .toList();
     }
 

@@ -12,6 +12,8 @@ import java.util.concurrent.Executor;
 /** What views need from the node that runs them, which is a real node or a simulated one. */
 interface ViewHost extends LoadLimiter.Host {
 
+    boolean hasLease();
+
     ViewStore store();
 
     ChangeLog changeLog();

@@ -126,7 +126,7 @@ final class ViewWorker {
                                 table.id(),
                                 table.step(),
                                 FillPosition.beginAt(offset)
-                                        .withCode(view.sharedCode())
+                                        .withCodes(view.memberCodes())
                                         .toProgress(List.of()),
                                 List.of(),
                                 List.of(),

@@ -16,6 +16,12 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,9 +31,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What views do on a real node, whatever its store. */
 abstract class NodeViewsContract {
@@ -271,19 +279,23 @@ abstract class NodeViewsContract {
         }
     }
 
-    /** Has the definition of {@link Lot#OPEN}, and other code. */
-    private static final class Repriced {
-        static View<Lot.State> view(Semaphore calls) {
-            return View.ofEvents("open-lots", Lot.class, Lot.State.class, (id, lot) -> {
-                        calls.acquireUninterruptibly();
-                        return Optional.of(new Lot.State(lot.seller(), -lot.price(), true));
-                    })
-                    .index(Lot.State::seller, Lot.State::price);
-        }
+    /** Has the definition of {@link Lot#OPEN}, and a function from another class path. */
+    @SuppressWarnings("unchecked")
+    private static View<Lot.State> repricedView(Path classes, Semaphore calls) throws IOException {
+        Files.writeString(classes.resolve("Repriced.class"), "");
+        ClassLoader loader = new URLClassLoader(new URL[] {classes.toUri().toURL()});
+        var function = (BiFunction<String, Lot.State, Optional<Lot.State>>) Proxy.newProxyInstance(
+                loader, new Class<?>[] {BiFunction.class}, (self, method, arguments) -> {
+                    calls.acquireUninterruptibly();
+                    Lot.State lot = (Lot.State) arguments[1];
+                    return Optional.of(new Lot.State(lot.seller(), -lot.price(), true));
+                });
+        return View.ofEvents("open-lots", Lot.class, Lot.State.class, function)
+                .index(Lot.State::seller, Lot.State::price);
     }
 
     @Test
-    void a_changed_function_recomputes_the_rows_while_the_view_serves() {
+    void a_changed_function_recomputes_the_rows_while_the_view_serves(@TempDir Path classes) throws IOException {
         try (Node node = builder().view(Lot.OPEN).start()) {
             node.entity(Lot.class, "a").await(new Lot.Offer("ann", 1));
             node.entity(Lot.class, "b").await(new Lot.Offer("ann", 2));
@@ -292,7 +304,7 @@ abstract class NodeViewsContract {
                     .until(() -> get(node.view(Lot.OPEN).count()) == 2);
         }
         Semaphore calls = new Semaphore(0);
-        View<Lot.State> repriced = Repriced.view(calls);
+        View<Lot.State> repriced = repricedView(classes, calls);
 
         try (Node node = builder().view(repriced).start()) {
             ViewQuery<Lot.State> anns =

@@ -219,6 +219,10 @@ class ViewQueryTest {
         app.settle();
         assertThat(app.await(app.view(onlyB).page(5)).ids()).containsExactly("2");
 
+        assertThat(app.await(all.including("1").page(5)).ids()).containsExactly("1", "2"); // It has the old function.
+        app.settle();
+        assertThat(app.await(app.view(onlyB).page(5)).ids()).containsExactly("2");
+
         app.switchTo(application().view(ITEMS));
         app.settle();
         assertThat(app.await(app.view(ITEMS).page(5)).ids()).containsExactly("1", "2");

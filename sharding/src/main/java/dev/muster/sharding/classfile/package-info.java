@@ -1,4 +1,4 @@
-/** Reads what a compiled class refers to, and hashes compiled code. */
+/** Reads what a compiled class refers to. */
 @Internal
 @NullMarked
 package dev.muster.sharding.classfile;

@@ -1,0 +1,60 @@
+package dev.muster.runtime.view;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CodeHashTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void changes_with_a_class_in_any_directory_or_jar() throws IOException {
+        assertThat(List.of(hash(classes("a"), jar("a")), hash(classes("b"), jar("a")), hash(classes("a"), jar("b"))))
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void does_not_depend_on_paths_their_order_or_other_files() throws IOException {
+        Path withSettings = classes("a");
+        Files.writeString(withSettings.resolve("application.conf"), "muster.port = 1");
+
+        assertThat(hash(jar("a"), withSettings)).isEqualTo(hash(classes("a"), jar("a")));
+    }
+
+    private Path classes(String content) throws IOException {
+        Path classes = Files.createTempDirectory(directory, "my classes");
+        Files.writeString(Files.createDirectory(classes.resolve("app")).resolve("Rows.class"), content);
+        return classes;
+    }
+
+    private Path jar(String content) throws IOException {
+        Path jar = Files.createTempFile(directory, "my library", ".jar");
+        try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), new Manifest())) {
+            out.putNextEntry(new JarEntry("org/other/Format.class"));
+            out.write(content.getBytes(StandardCharsets.UTF_8));
+        }
+        return jar;
+    }
+
+    private static String hash(Path first, Path second) throws IOException {
+        URL[] classPath = {first.toUri().toURL(), second.toUri().toURL()};
+        try (URLClassLoader loader = new URLClassLoader(classPath, null)) {
+            Object loaded =
+                    Proxy.newProxyInstance(loader, new Class<?>[] {Runnable.class}, (self, method, arguments) -> null);
+            return CodeHash.of(List.of(loaded.getClass()));
+        }
+    }
+}
