@@ -4,22 +4,29 @@ import dev.muster.membership.log.OneLineLogger;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.module.ResolvedModule;
 import java.net.JarURLConnection;
+import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URL;
+import java.nio.file.FileVisitOption;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.security.CodeSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.jar.JarFile;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.slf4j.Logger;
 
@@ -30,6 +37,9 @@ import org.slf4j.Logger;
 final class CodeHash {
     private static final Logger LOG = OneLineLogger.of(CodeHash.class);
 
+    /** Bounds the start of a node that has a directory such as {@code /} on its class path. */
+    private static final int MAX_FILES_PER_DIRECTORY = 200_000;
+
     private final Set<String> visited = new HashSet<>();
     private final LongStream.Builder fileHashes = LongStream.builder();
 
@@ -39,6 +49,7 @@ final class CodeHash {
     static String of(Collection<Class<?>> classes) {
         CodeHash hash = new CodeHash();
         try {
+            hash.addEntriesOfJvm();
             for (Class<?> type : classes) {
                 hash.addOriginOf(type);
             }
@@ -64,7 +75,7 @@ final class CodeHash {
         }
     }
 
-    /** Java has no list of a loader's entries. Each jar has a manifest, and each directory a root. */
+    /** Only the JVM lists its entries. Those of a loader show as the manifests of jars and the roots of directories. */
     private void addClassPath(ClassLoader loader) throws IOException, URISyntaxException {
         for (URL manifest : Collections.list(loader.getResources(JarFile.MANIFEST_NAME))) {
             if (!manifest.getProtocol().equals("file")) {
@@ -72,15 +83,30 @@ final class CodeHash {
             }
         }
         for (URL root : Collections.list(loader.getResources(""))) {
-            // The working directory is the default class path, and may be as large as the disk.
-            if (root.getProtocol().equals("file") && !Files.isSameFile(Path.of(root.toURI()), Path.of(""))) {
+            if (root.getProtocol().equals("file")) {
                 addLocation(root);
             }
         }
     }
 
+    private void addEntriesOfJvm() throws IOException, URISyntaxException {
+        for (String entry : System.getProperty("java.class.path", "").split(File.pathSeparator, -1)) {
+            if (entry.endsWith(".jar") && Files.isRegularFile(Path.of(entry))) {
+                addLocation(Path.of(entry).toUri().toURL());
+            }
+        }
+        for (ResolvedModule module : ModuleLayer.boot().configuration().modules()) {
+            Optional<URI> location = module.reference().location();
+            if (location.isPresent()) {
+                addLocation(location.get().toURL());
+            }
+        }
+    }
+
     private void addLocation(URL location) throws IOException, URISyntaxException {
-        if (!visited.add(location.toString()) || location.getProtocol().equals("jrt")) {
+        // A jar is found both through its path and through its manifest.
+        String entry = location.toString().replaceFirst("^jar:(.*)!/" + JarFile.MANIFEST_NAME, "$1");
+        if (location.getProtocol().equals("jrt") || !visited.add(entry)) {
             return;
         }
         if (location.getProtocol().equals("file")) {
@@ -108,10 +134,27 @@ final class CodeHash {
     }
 
     private void addFiles(Path directory, String suffix, int maxDepth) throws IOException {
-        List<Path> files;
-        try (Stream<Path> all = Files.walk(directory, maxDepth)) {
-            files = all.filter(file -> file.toString().endsWith(suffix)).toList();
-        }
+        List<Path> files = new ArrayList<>();
+        Files.walkFileTree(directory, Set.of(FileVisitOption.FOLLOW_LINKS), maxDepth, new SimpleFileVisitor<>() {
+            private int fileCount;
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                if (++fileCount > MAX_FILES_PER_DIRECTORY) {
+                    throw new IOException(directory + " has more than " + MAX_FILES_PER_DIRECTORY + " files");
+                }
+                if (attributes.isRegularFile() && file.toString().endsWith(suffix) && Files.isReadable(file)) {
+                    files.add(file);
+                }
+                return FileVisitResult.CONTINUE;
+            }
+
+            /** No class can be loaded from what is unreadable or gone. */
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException failure) {
+                return FileVisitResult.CONTINUE;
+            }
+        });
         for (Path file : files) {
             CRC32 checksum = new CRC32();
             checksum.update(Files.readAllBytes(file));

@@ -121,6 +121,7 @@ final class TableFiller {
     private boolean lacksPolledIds;
 
     private boolean isRescanning;
+    private boolean isRecomputing;
     private boolean isReadingFeed;
     private boolean isReadingPage;
     private boolean isCommitting;
@@ -153,6 +154,7 @@ final class TableFiller {
         this.loaded = queued;
         this.pass = position.isScanning() ? Pass.SCANNING : Pass.RETRYING;
         this.hasStoreFailed = position.isScanning() && table.problemCount() > 0; // An earlier filler knew why.
+        this.isRecomputing = position.isReady() && position.isScanning();
         this.lastCommitNanos = host.platform().nanoTime();
         FillPosition.polledIdsOf(table.progress()).forEach(id -> polledVersions.put(id, 0L));
         this.lacksPolledIds = polledVersions.remove(UNLISTED) != null;
@@ -317,7 +319,8 @@ final class TableFiller {
 
     private void onPassCommitted() {
         pass = Pass.NONE;
-        if (isRescanning) {
+        if (isRecomputing) {
+            isRecomputing = false;
             LOG.info("Recomputed the rows of the view [{}]", name.view());
         }
         lacksPolledIds &= !isRescanning;
@@ -350,6 +353,7 @@ final class TableFiller {
             if (hasRowsOfOtherCode()) {
                 LOG.info("Recomputing the rows of the view [{}], because the code has changed", name.view());
                 isRescanning = true;
+                isRecomputing = true;
                 queued = queued.withCodes(memberCodes);
                 polledVersions.replaceAll((id, version) -> 0L);
             }

@@ -34,6 +34,18 @@ class CodeHashTest {
         assertThat(hash(jar("a"), withSettings)).isEqualTo(hash(classes("a"), jar("a")));
     }
 
+    @Test
+    void follows_links_and_survives_a_cycle() throws IOException {
+        assertThat(hash(linkTo(classes("a")), jar("a"))).isEqualTo(hash(classes("a"), jar("a")));
+    }
+
+    private Path linkTo(Path classes) throws IOException {
+        Path links = Files.createTempDirectory(directory, "links");
+        Files.createSymbolicLink(links.resolve("app"), classes.resolve("app"));
+        Files.createSymbolicLink(links.resolve("cycle"), links);
+        return links;
+    }
+
     private Path classes(String content) throws IOException {
         Path classes = Files.createTempDirectory(directory, "my classes");
         Files.writeString(Files.createDirectory(classes.resolve("app")).resolve("Rows.class"), content);
