@@ -456,7 +456,7 @@ public final class Cluster implements AutoCloseable {
      * }</pre>
      *
      * <p>Each request has an idempotency key, and is retried through the other nodes until it is answered. A rejected
-     * request must leave the count unchanged. The calls are recorded in the test's history. Both functions run in the
+     * request must leave the count unchanged. One that gets {@code EntityFailed} five times may count or not. The calls are recorded in the test's history. Both functions run in the
      * nodes' JVMs, and nothing else may change the counts in the meantime.
      *
      * @param type an entity type that stores its state
@@ -464,7 +464,7 @@ public final class Cluster implements AutoCloseable {
      *     again, so it must return an equal request each time
      * @param query reads that count
      * @throws AssertionError if a count is wrong, if its entity throws, if a function throws or returns null, if no request is
-     *     accepted, or if one is still unanswered {@link #PATIENCE} after the recovery
+     *     accepted, or if an entity still fails or does not answer {@link #PATIENCE} after the recovery
      * @throws IllegalArgumentException if there are no ids, or for the reasons of {@link #run(FaultPlan)}
      */
     public <E extends Entity<E>> void checkWorkload(

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -33,13 +34,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs {@link Cluster#checkWorkload}. Every node has writers and a reader, each on a thread of its own, so a call that
  * waits for a failed node does not stop the others. A writer retries through the other nodes until it has an answer,
- * so the final count can be checked exactly, unless an entity has stored a failure as the reply to a key. A reader never switches nodes, because
+ * so the final count can be checked exactly, unless an entity keeps failing a request. A reader never switches nodes, because
  * it must keep reading from a faulty node to catch that node's stale reads.
  */
 final class WorkloadDriver {
     private static final int WRITERS_PER_NODE = 2;
     /** Limits the clients to 200 calls per second in total, which leaves processors for the nodes. */
     private static final long PAUSE_MILLIS_PER_CLIENT = 5;
+    /** A fault can fail an entity for a moment, but a failure that is stored under a key never ends. */
+    private static final int MAX_FAILURES_PER_KEY = 5;
     /** Ends a call to a node that has been paused in the meantime. */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
     /** The exceptions that no fault causes and no retry cures. */
@@ -59,6 +62,7 @@ final class WorkloadDriver {
     private final AtomicLong keyCount = new AtomicLong();
     private final AtomicLong acceptedCount = new AtomicLong();
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private final Set<String> unconfirmedIds = ConcurrentHashMap.newKeySet();
     private final Set<String> entityNames = new HashSet<>();
     private volatile @Nullable RuntimeException lastFailure;
     private volatile boolean isStopping;
@@ -87,6 +91,8 @@ final class WorkloadDriver {
             await("the plan is over", Cluster.PATIENCE.plusNanos(plan.endNanos()), faults::isOver);
             faults.stop();
             cluster.recover();
+            unconfirmedIds.addAll(ids);
+            await("every entity accepts or rejects a request", Cluster.PATIENCE, unconfirmedIds::isEmpty);
             isStopping = true;
             await(
                     "every request is answered",
@@ -119,7 +125,7 @@ final class WorkloadDriver {
             startClient(pauseMillis, id -> read(reader, node, id));
             for (int index = 1; index <= WRITERS_PER_NODE; index++) {
                 String writer = "writer " + index + " on " + node.name() + " of " + name;
-                startClient(pauseMillis, id -> write(writer, node, id, pauseMillis));
+                startClient(pauseMillis, id -> writeAndConfirm(writer, node, id, pauseMillis));
             }
         }
     }
@@ -151,16 +157,26 @@ final class WorkloadDriver {
         }
     }
 
-    private void write(String client, ClusterNode first, String id, long pauseMillis) {
+    /** Prefers an entity that has not answered since the recovery, so that the last wait is short. */
+    private void writeAndConfirm(String client, ClusterNode first, String drawnId, long pauseMillis) {
+        String id = unconfirmedIds.stream().findAny().orElse(drawnId);
+        if (write(client, first, id, pauseMillis) != Answer.FAILED) {
+            unconfirmedIds.remove(id);
+        }
+    }
+
+    private Answer write(String client, ClusterNode first, String id, long pauseMillis) {
         Workload<?> calls = workload;
         String key = name + "-" + keyCount.incrementAndGet();
         long operation = history.invoke(client, new Operation.CounterAdd(counterOf(id), 1));
         List<ClusterNode> nodes = cluster.nodes();
         Optional<Answer> answer = Optional.empty();
+        int failures = 0;
         for (int next = nodes.indexOf(first); answer.isEmpty(); next++) {
-            boolean isRecovered = isStopping;
-            answer = tryCall(nodes.get(next % nodes.size()), node -> calls.write(node, id, key))
-                    .filter(found -> found != Answer.FAILED || isRecovered); // A fault can fail an entity too.
+            answer = tryCall(nodes.get(next % nodes.size()), node -> calls.write(node, id, key));
+            if (answer.equals(Optional.of(Answer.FAILED)) && ++failures < MAX_FAILURES_PER_KEY) {
+                answer = Optional.empty();
+            }
             if (answer.isEmpty()) {
                 pause(pauseMillis);
             }
@@ -173,6 +189,7 @@ final class WorkloadDriver {
             case REJECTED -> history.fail(operation, "rejected");
             case FAILED -> history.info(operation, "the entity failed");
         }
+        return answer.orElseThrow();
     }
 
     private boolean read(String client, ClusterNode via, String id) {

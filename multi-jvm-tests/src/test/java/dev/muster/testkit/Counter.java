@@ -21,6 +21,7 @@ final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
         CACHES_THE_TOTAL,
         THROWS_AT_THREE,
         THROWS_AFTER_COMMIT,
+        FAILS_LIKE_A_FAULT,
         /** The first request waits for two pipes. One fails as it would in a partition, while the other is unfinished. */
         PIPE_FAILS_ONCE,
         REJECTS_FROM_THREE
@@ -39,6 +40,8 @@ final class Counter extends EventSourcedEntity<Counter, Long, Counter.Added> {
         on(Add.class, add -> {
             if (bug == Bug.THROWS_AT_THREE && state() == 3) {
                 throw new IllegalStateException("planted");
+            } else if (bug == Bug.FAILS_LIKE_A_FAULT && state() >= 1) {
+                throw new NotOwner("planted");
             } else if (bug == Bug.REJECTS_FROM_THREE && state() >= 3) {
                 return reject("full");
             } else if (bug == Bug.PIPE_FAILS_ONCE && !HAS_PIPED.getAndSet(true)) {

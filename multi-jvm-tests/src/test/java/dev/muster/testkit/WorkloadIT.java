@@ -64,6 +64,13 @@ class WorkloadIT {
         }
     }
 
+    static final class FailingForGood implements NodeSetup {
+        @Override
+        public void prepare(String name, Node.Builder node) {
+            node.entity(Counter.class, () -> new Counter(Counter.Bug.FAILS_LIKE_A_FAULT));
+        }
+    }
+
     static final class Rejecting implements NodeSetup {
         @Override
         public void prepare(String name, Node.Builder node) {
@@ -213,6 +220,14 @@ class WorkloadIT {
                         id -> new SingleOwnerIT.Ticker.Tick(),
                         ticker -> 0))
                 .hasMessageContaining("Ticker stores nothing");
+    }
+
+    @Test
+    @Tag("slow")
+    @ClusterTest(nodes = 1, setup = FailingForGood.class)
+    void an_entity_whose_writes_fail_for_good_fails_the_workload(Cluster cluster) {
+        assertThatThrownBy(() -> countVisits(cluster, NO_FAULTS))
+                .hasMessageContaining("every entity accepts or rejects a request");
     }
 
     private static void countWith(Cluster cluster, RemoteCall<EntityRef<Counter>, Number> query) {

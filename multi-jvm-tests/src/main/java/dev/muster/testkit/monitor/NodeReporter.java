@@ -3,6 +3,7 @@ package dev.muster.testkit.monitor;
 import dev.muster.membership.log.ThrowableText;
 import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.WriteFailed;
@@ -105,6 +106,7 @@ public final class NodeReporter {
             return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
                     .limit(MAX_CAUSES)
                     .anyMatch(cause -> cause instanceof AskTimeout
+                            || cause instanceof EntityFailed
                             || cause instanceof NotOwner
                             || cause instanceof Overloaded
                             || cause instanceof WriteFailed);
