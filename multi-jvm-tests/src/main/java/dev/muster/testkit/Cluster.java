@@ -456,15 +456,17 @@ public final class Cluster implements AutoCloseable {
      * }</pre>
      *
      * <p>Each request has an idempotency key, and is retried through the other nodes until it is answered. A rejected
-     * request must leave the count unchanged. One that gets {@code EntityFailed} five times may count or not. The calls are recorded in the test's history. Both functions run in the
-     * nodes' JVMs, and nothing else may change the counts in the meantime.
+     * request must leave the count unchanged. One that gets {@code EntityFailed} five times may count or not. The calls
+     * are recorded in the test's history. Both functions run in the nodes' JVMs, and nothing else may change the counts
+     * in the meantime.
      *
      * @param type an entity type that stores its state
      * @param request returns a request that raises the count of the entity with that id by one. A retry calls it
      *     again, so it must return an equal request each time
      * @param query reads that count
-     * @throws AssertionError if a count is wrong, if its entity throws, if a function throws or returns null, if no request is
-     *     accepted, or if an entity still fails or does not answer {@link #PATIENCE} after the recovery
+     * @throws AssertionError if a count is wrong, if one of the entities throws, if a function throws or returns null,
+     *     if no request is accepted, or if an entity still fails or does not answer {@link #PATIENCE} after the
+     *     recovery
      * @throws IllegalArgumentException if there are no ids, or for the reasons of {@link #run(FaultPlan)}
      */
     public <E extends Entity<E>> void checkWorkload(

@@ -34,14 +34,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs {@link Cluster#checkWorkload}. Every node has writers and a reader, each on a thread of its own, so a call that
  * waits for a failed node does not stop the others. A writer retries through the other nodes until it has an answer,
- * so the final count can be checked exactly, unless an entity keeps failing a request. A reader never switches nodes, because
- * it must keep reading from a faulty node to catch that node's stale reads.
+ * so the final count can be checked exactly, unless an entity keeps failing a request. A reader never switches nodes,
+ * because it must keep reading from a faulty node to catch that node's stale reads.
  */
 final class WorkloadDriver {
     private static final int WRITERS_PER_NODE = 2;
     /** Limits the clients to 200 calls per second in total, which leaves processors for the nodes. */
     private static final long PAUSE_MILLIS_PER_CLIENT = 5;
-    /** A fault can fail an entity for a moment, but a failure that is stored under a key never ends. */
+    /** A retry can cure the failure that a fault has caused, but not one that is stored as the reply to its key. */
     private static final int MAX_FAILURES_PER_KEY = 5;
     /** Ends a call to a node that has been paused in the meantime. */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);

@@ -443,8 +443,9 @@ public abstract class Entity<E extends Entity<E>> {
 
     /**
      * Called when the entity is passivated gracefully: because it is idle, is evicted to make room, or its shard moves.
-     * It waits for the node's lease, and is not called after a crash, a failed handler or the node's removal. Requests that it sends to other entities are sent, but timers
-     * and pipes that it starts are ignored. The default does nothing.
+     * It waits for the node's lease, and is not called after a crash, a failed handler or the node's removal. Requests
+     * that it sends to other entities are sent, but timers and pipes that it starts are ignored. The default does
+     * nothing.
      */
     protected void onPassivate() {}
 

@@ -22,8 +22,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs in a node's JVM, and reports to the test the first exception of each entity or other source, and the time span in which each entity
- * instance was active. The test uses the spans to detect two instances of one entity that overlap. Thread safe.
+ * Runs in a node's JVM, and reports to the test the first exception of each entity or other source, and the time span
+ * in which each entity instance was active. The test uses the spans to detect two instances of one entity that overlap.
+ * Thread safe.
  *
  * <p>A background thread sends the changed spans in batches, so killing the node can lose the latest activity. That may
  * hide an overlap but never invents one. A release with an older Muster reports nothing.

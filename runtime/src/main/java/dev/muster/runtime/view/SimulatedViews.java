@@ -124,7 +124,7 @@ public final class SimulatedViews {
         }
     }
 
-    /** Each late write counts as a further release that has gone, so the rows are recomputed after it. */
+    /** A write by a replaced release changes the result, which makes the worker recompute the rows. */
     private Set<String> findCodes(TableName table) {
         Set<String> codes = new HashSet<>(Set.of("late " + lateWrites));
         members.forEach((member, views) -> {
