@@ -456,9 +456,9 @@ public final class Cluster implements AutoCloseable {
      * }</pre>
      *
      * <p>Each request has an idempotency key, and is retried through the other nodes until it is answered. A rejected
-     * request must leave the count unchanged. One that gets {@code EntityFailed} five times may count or not. The calls
-     * are recorded in the test's history. Both functions run in the nodes' JVMs, and nothing else may change the counts
-     * in the meantime.
+     * request must leave the count unchanged. A request that fails five times with {@code EntityFailed} is recorded
+     * with an unknown outcome. The calls are recorded in the test's history. Both functions run in the nodes' JVMs, and
+     * nothing else may change the counts in the meantime.
      *
      * @param type an entity type that stores its state
      * @param request returns a request that raises the count of the entity with that id by one. A retry calls it

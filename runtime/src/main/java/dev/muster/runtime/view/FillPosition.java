@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param finishedPasses counts the passes over the ids and the failures; it is not stored
  */
 record FillPosition(String offset, String scan, boolean isReady, Set<String> codes, long finishedPasses) {
-    /** Stands for the code of a node of 439c92586. */
+    /** Used for nodes of 439c92586, which advertise no {@link CodeHash}. */
     static final String UNKNOWN_CODE = "unknown";
 
     private static final String CODE_PREFIX = "muster-view-code-";

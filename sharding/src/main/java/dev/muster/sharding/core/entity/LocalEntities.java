@@ -78,7 +78,7 @@ public final class LocalEntities {
     private final EntityMemory.@Nullable Account memory;
     private volatile long coarseNanos;
 
-    /** Null until the node first lacks a lease, because reflection fails on methods that name an absent class. */
+    /** Computed on first use. At startup, the reflection could fail for an entity with an optional dependency. */
     private volatile @Nullable Boolean hasOnPassivate;
 
     private volatile @Nullable LongAdder arrivals;
