@@ -35,6 +35,16 @@ public final class FrameReader {
         }
     }
 
+    private FrameReader(byte[] content) {
+        this.frame = content;
+        this.version = 0;
+    }
+
+    /** Opens the content of an {@link Extension}, which has no version byte. */
+    static FrameReader withoutVersion(byte[] content) {
+        return new FrameReader(content);
+    }
+
     /** Returns the format version of the frame. */
     public int version() {
         return version;

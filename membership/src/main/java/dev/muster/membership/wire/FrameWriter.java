@@ -31,6 +31,15 @@ public final class FrameWriter {
         writeByte(version);
     }
 
+    private FrameWriter() {
+        this.buffer = new byte[INITIAL_CAPACITY];
+    }
+
+    /** Starts the content of an {@link Extension}, which has no version byte. */
+    static FrameWriter withoutVersion() {
+        return new FrameWriter();
+    }
+
     /**
      * Writes an unsigned integer, using 1 byte for values below 128 and at most 10 bytes. A negative value is written
      * as an unsigned 64-bit number.
