@@ -483,6 +483,7 @@
               dev.muster.membership.exit,
               dev.muster.membership.internal,
               dev.muster.membership.lease,
+              dev.muster.membership.legacy,
               dev.muster.membership.log,
               dev.muster.membership.marker,
               dev.muster.membership.nodelease,
