@@ -39,11 +39,14 @@ final class FormerMuster {
     /** Also has schedules, expiring keys and hand-overs, but neither request contexts nor placement keys. */
     static final String WITH_SCHEDULES = "target/releases/d7d4f6ee";
 
-    /** Also has request contexts, placement keys and beans. Its nodes are the newest that current ones refuse. */
+    /** Also has request contexts, placement keys and beans. */
     static final String WITH_CONTEXTS = "target/releases/846288a6";
 
-    /** The only release whose nodes can serve beside current ones. */
-    static final String PREVIOUS = "target/releases/439c92586";
+    /** Also has held shares and keys that belong to a principal. Its keyspaces have table version 2. */
+    static final String WITH_HELD_SHARES = "target/releases/439c92586";
+
+    /** Also has the key archive and Cassandra's fast fence, but no extensions, so its upgrade is a full stop too. */
+    static final String PREVIOUS = "target/releases/bd94942b2";
 
     /** A commit never changes, so all checkouts share its jar, like those of their dependencies. */
     private static final Path CACHE = Path.of(System.getProperty("user.home"), ".m2", "muster-releases");
