@@ -31,6 +31,9 @@
     <module>test-support/harness</module>
     <module>membership</module>
     <module>test-support/simulation</module>
+    <module>entity-api</module>
+    <module>entities</module>
+    <module>workflows</module>
     <module>sharding</module>
     <module>crdt</module>
     <module>test-support/cassandra-server</module>
@@ -217,6 +220,16 @@
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>
+        <artifactId>muster-entities</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-entity-api</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
         <artifactId>muster-faults</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -263,6 +276,11 @@
       <dependency>
         <groupId>dev.muster</groupId>
         <artifactId>muster-sharding</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-workflows</artifactId>
         <version>${revision}</version>
       </dependency>
       <dependency>
@@ -468,6 +486,35 @@
               dev.muster.crdt.presence,
               dev.muster.crdt.replication,
               dev.muster.crdt.simulation,
+              dev.muster.entities.archive,
+              dev.muster.entities.behavior,
+              dev.muster.entities.deferred,
+              dev.muster.entities.delivery,
+              dev.muster.entities.entity,
+              dev.muster.entities.foundation,
+              dev.muster.entities.foundation.memory,
+              dev.muster.entities.foundation.observation,
+              dev.muster.entities.foundation.request,
+              dev.muster.entities.foundation.subscription,
+              dev.muster.entities.foundation.threads,
+              dev.muster.entities.foundation.watch,
+              dev.muster.entities.journal,
+              dev.muster.entities.keyed,
+              dev.muster.entities.lifecycle,
+              dev.muster.entities.outbox,
+              dev.muster.entities.pekko,
+              dev.muster.entities.pipe,
+              dev.muster.entities.reference,
+              dev.muster.entities.shard,
+              dev.muster.entities.storage,
+              dev.muster.entities.watch,
+              dev.muster.entityapi.classfile,
+              dev.muster.entityapi.client,
+              dev.muster.entityapi.codec,
+              dev.muster.entityapi.json,
+              dev.muster.entityapi.protocol,
+              dev.muster.entityapi.schema,
+              dev.muster.entityapi.spi,
               dev.muster.faults.link,
               dev.muster.faults.machine,
               dev.muster.faults.marker,
@@ -535,49 +582,19 @@
               dev.muster.runtime.tls,
               dev.muster.runtime.usage,
               dev.muster.runtime.view,
+              dev.muster.sharding.assembly,
               dev.muster.sharding.bridge,
               dev.muster.sharding.bridge.startup,
-              dev.muster.sharding.classfile,
               dev.muster.sharding.cluster,
               dev.muster.sharding.cluster.handoff,
               dev.muster.sharding.cluster.placement,
-              dev.muster.sharding.cluster.reference,
               dev.muster.sharding.cluster.release,
               dev.muster.sharding.cluster.routing,
               dev.muster.sharding.cluster.transport,
-              dev.muster.sharding.core,
-              dev.muster.sharding.core.archive,
-              dev.muster.sharding.core.behavior,
-              dev.muster.sharding.core.deferred,
-              dev.muster.sharding.core.delivery,
-              dev.muster.sharding.core.entity,
-              dev.muster.sharding.core.journal,
-              dev.muster.sharding.core.keyed,
-              dev.muster.sharding.core.lifecycle,
-              dev.muster.sharding.core.outbox,
-              dev.muster.sharding.core.pipe,
-              dev.muster.sharding.core.shard,
-              dev.muster.sharding.core.storage,
-              dev.muster.sharding.core.watch,
-              dev.muster.sharding.foundation,
-              dev.muster.sharding.foundation.codec,
-              dev.muster.sharding.foundation.json,
-              dev.muster.sharding.foundation.memory,
-              dev.muster.sharding.foundation.observation,
-              dev.muster.sharding.foundation.protocol,
-              dev.muster.sharding.foundation.request,
-              dev.muster.sharding.foundation.schema,
-              dev.muster.sharding.foundation.subscription,
-              dev.muster.sharding.foundation.threads,
-              dev.muster.sharding.foundation.watch,
-              dev.muster.sharding.limit,
               dev.muster.sharding.pekko,
-              dev.muster.sharding.spi,
               dev.muster.sharding.testkit,
               dev.muster.sharding.testkit.simulation,
               dev.muster.sharding.threads,
-              dev.muster.sharding.workflow,
-              dev.muster.sharding.workflow.saga,
               dev.muster.spring.api,
               dev.muster.spring.problem,
               dev.muster.spring.settings,
@@ -592,7 +609,10 @@
               dev.muster.testkit.monitor,
               dev.muster.testkit.network,
               dev.muster.testkit.pekko,
-              dev.muster.testkit.stall</excludePackageNames>
+              dev.muster.testkit.stall,
+              dev.muster.workflows.limit,
+              dev.muster.workflows.runner,
+              dev.muster.workflows.saga</excludePackageNames>
             <notimestamp>true</notimestamp>
             <quiet>true</quiet>
           </configuration>

@@ -99,7 +99,6 @@
       <artifactId>pekko-actor-testkit-typed_${scala.binary.version}</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- muster-client excludes these two from muster-sharding, and Maven may choose its path to that artifact. -->
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-cluster-sharding-typed_${scala.binary.version}</artifactId>

@@ -9,10 +9,10 @@
 
   <artifactId>muster-sharding</artifactId>
   <name>Muster Sharding</name>
-  <description>The entity API, shard placement by consistent hashing, and the entity runtime on Pekko Cluster Sharding.</description>
+  <description>Places entities and workflows on the nodes of a cluster, routes their requests, and hands shards off.</description>
 
   <properties>
-    <muster.module>dev.muster.sharding</muster.module>
+    <muster.module>dev.muster.sharding.cluster</muster.module>
     <muster.test.forks>2</muster.test.forks>
     <muster.test.jit>${muster.test.jit.simulations}</muster.test.jit>
   </properties>
@@ -21,18 +21,12 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-      <optional>true</optional>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>com.code-intelligence</groupId>
       <artifactId>jazzer-junit</artifactId>
       <version>${jazzer.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <!-- The cron parser of earlier releases, which must be able to read the reminders that this one stores. -->
-    <dependency>
-      <groupId>com.cronutils</groupId>
-      <artifactId>cron-utils</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -47,7 +41,7 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
       <version>${protobuf.version}</version>
-      <optional>true</optional>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
@@ -57,6 +51,10 @@
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-membership</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-workflows</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>

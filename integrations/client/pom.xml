@@ -21,6 +21,17 @@
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
+    <!-- Request records refer to their entity classes, which extend those of this artifact. -->
+    <dependency>
+      <groupId>dev.muster</groupId>
+      <artifactId>muster-entity-api</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>dev.muster</groupId>
       <artifactId>muster-membership</artifactId>
@@ -35,18 +46,6 @@
       <groupId>dev.muster</groupId>
       <artifactId>muster-runtime</artifactId>
       <scope>test</scope>
-    </dependency>
-    <!-- Request records refer to their entity classes, which extend those of this artifact. The exclusion may win in
-         an application that also runs a node, so muster-runtime declares the excluded artifacts itself. -->
-    <dependency>
-      <groupId>dev.muster</groupId>
-      <artifactId>muster-sharding</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.assertj</groupId>
@@ -115,7 +114,7 @@
                     <include>com.fasterxml.jackson.core</include>
                     <include>com.fasterxml.jackson.dataformat:jackson-dataformat-cbor</include>
                     <include>dev.muster:muster-membership</include>
-                    <include>dev.muster:muster-sharding</include>
+                    <include>dev.muster:muster-entity-api</include>
                     <include>org.jspecify:jspecify</include>
                     <include>org.slf4j:slf4j-api</include>
                   </includes>

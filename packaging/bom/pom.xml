@@ -49,6 +49,16 @@
       </dependency>
       <dependency>
         <groupId>dev.muster</groupId>
+        <artifactId>muster-entities</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-entity-api</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
         <artifactId>muster-faults</artifactId>
         <version>${revision}</version>
       </dependency>
@@ -90,6 +100,11 @@
       <dependency>
         <groupId>dev.muster</groupId>
         <artifactId>muster-sharding</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.muster</groupId>
+        <artifactId>muster-workflows</artifactId>
         <version>${revision}</version>
       </dependency>
       <dependency>

@@ -80,7 +80,7 @@ class ApiTest {
     @ParameterizedTest
     @CsvSource({
         "membership, membership",
-        "sharding, sharding",
+        "entity-api, sharding",
         "crdt, crdt",
         "persistence, persistence",
         "runtime, runtime",

@@ -30,8 +30,16 @@ class SettingsPageTest {
     private static final MarkdownPage PAGE = MarkdownPage.read(Path.of("docs/reference/settings.md"));
 
     /** The modules whose code reads settings. */
-    private static final List<String> NODE_MODULES =
-            List.of("membership", "sharding", "crdt", "persistence", "runtime", "integrations/spring");
+    private static final List<String> NODE_MODULES = List.of(
+            "membership",
+            "entity-api",
+            "entities",
+            "workflows",
+            "sharding",
+            "crdt",
+            "persistence",
+            "runtime",
+            "integrations/spring");
 
     private static final String NODE_CODE = mainCodeOf(NODE_MODULES);
     private static final String TOOL_CODE =

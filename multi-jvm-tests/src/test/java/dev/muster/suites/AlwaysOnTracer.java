@@ -1,9 +1,9 @@
 package dev.muster.suites;
 
+import dev.muster.entities.foundation.observation.EntityStep;
+import dev.muster.entities.foundation.observation.Observers;
+import dev.muster.entities.foundation.observation.Tracer;
 import dev.muster.runtime.Node;
-import dev.muster.sharding.foundation.observation.EntityStep;
-import dev.muster.sharding.foundation.observation.Observers;
-import dev.muster.sharding.foundation.observation.Tracer;
 
 /** A tracer that attaches a trace context to every request of a node. */
 final class AlwaysOnTracer implements Tracer, Tracer.Span {

@@ -2,9 +2,9 @@ package dev.muster.suites;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.subscription.TopicEntity;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.NotOwner;
-import dev.muster.sharding.foundation.subscription.TopicEntity;
 import dev.muster.suites.LiveRecording.Entry;
 import dev.muster.suites.LiveRecording.Kind;
 import dev.muster.testkit.Cluster;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.runtime.Node;
 import dev.muster.runtime.ViewUnavailable;
-import dev.muster.sharding.limit.RateLimiter;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.Release;
+import dev.muster.workflows.limit.RateLimiter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.stream.Stream;

@@ -2,11 +2,11 @@ package dev.muster.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.observation.TurnObserver;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.foundation.observation.TurnObserver;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;

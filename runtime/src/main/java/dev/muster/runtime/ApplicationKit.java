@@ -1,6 +1,8 @@
 package dev.muster.runtime;
 
 import dev.muster.crdt.ReplicatedData;
+import dev.muster.entities.foundation.subscription.EntityTopic;
+import dev.muster.entities.foundation.subscription.TopicEntity;
 import dev.muster.runtime.coordination.Cells;
 import dev.muster.runtime.coordination.Locks;
 import dev.muster.runtime.kit.DeclaredApplication;
@@ -19,8 +21,6 @@ import dev.muster.sharding.Feed;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.Topic;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.foundation.subscription.EntityTopic;
-import dev.muster.sharding.foundation.subscription.TopicEntity;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import dev.muster.sharding.testkit.simulation.StoredEntity;

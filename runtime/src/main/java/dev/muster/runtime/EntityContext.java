@@ -3,6 +3,10 @@ package dev.muster.runtime;
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.Replicated;
 import dev.muster.crdt.ReplicatedData;
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.foundation.subscription.FollowedSource;
+import dev.muster.entities.pipe.OwnedResources;
+import dev.muster.entityapi.spi.ApiAccess;
 import dev.muster.runtime.kit.SimulatedReach;
 import dev.muster.runtime.kit.SimulatedReplication;
 import dev.muster.runtime.kit.StubbedReads;
@@ -15,9 +19,7 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.bridge.EntityTypeAccess;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.pipe.OwnedResources;
-import dev.muster.sharding.foundation.subscription.FollowedSource;
+import dev.muster.sharding.testkit.KitHost;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
 import java.util.Collection;
@@ -59,7 +61,7 @@ public final class EntityContext<E extends Entity<E>> {
 
     /** Returns the context of an entity. Its constructor may call this. */
     public static <E extends Entity<E>> EntityContext<E> of(Entity<E> entity) {
-        return new EntityContext<>(EntityTypeAccess.get().behaviorOf(entity));
+        return new EntityContext<>(EntityTypeAccess.behaviorOf(entity));
     }
 
     /** Returns the replicated data that the entity of a kit uses. It outlasts the kit's restarts. */
@@ -91,7 +93,7 @@ public final class EntityContext<E extends Entity<E>> {
     }
 
     private static SimulatedNode nodeOf(EntityKit<?> kit) {
-        return (SimulatedNode) EntityTypeAccess.get().hostOf(kit);
+        return ((KitHost<?>) ApiAccess.get().runtimeOf(kit)).lastingNode();
     }
 
     /**

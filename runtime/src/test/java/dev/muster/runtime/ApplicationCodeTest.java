@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.crdt.Level;
+import dev.muster.entities.foundation.observation.Observers;
 import dev.muster.membership.Member;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.web.WebResponse;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.foundation.observation.Observers;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.runtime.api.ApiRequest;
 import dev.muster.runtime.api.ApiResponse;
 import dev.muster.runtime.api.Caller;
@@ -21,7 +22,6 @@ import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.cluster.placement.ShardId;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.http.HttpClient;

@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.muster.cassandra.CassandraServer;
 import dev.muster.cassandra.SharedCassandraServer;
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.core.journal.SystemStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

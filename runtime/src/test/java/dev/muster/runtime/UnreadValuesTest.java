@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

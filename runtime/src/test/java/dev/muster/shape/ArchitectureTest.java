@@ -57,6 +57,10 @@ class ArchitectureTest {
                 .contains(
                         "dev.muster.membership",
                         "dev.muster.sharding",
+                        "dev.muster.entityapi.codec",
+                        "dev.muster.entities.entity",
+                        "dev.muster.workflows.saga",
+                        "dev.muster.sharding.cluster.routing",
                         "dev.muster.crdt",
                         "dev.muster.faults",
                         "dev.muster.persistence",
@@ -81,10 +85,10 @@ class ArchitectureTest {
                         "dev.muster.membership.swim.Swim",
                         "dev.muster.membership.swim.SuspicionTimers",
                         "dev.muster.membership.downing.KeepMajority",
-                        "dev.muster.sharding.core.entity.EvictionHeap",
+                        "dev.muster.entities.entity.EvictionHeap",
                         "dev.muster.crdt.AWSet",
                         "dev.muster.faults.FaultPlan")
-                .doesNotContain("dev.muster.sharding.core.storage.EventStorage");
+                .doesNotContain("dev.muster.entities.storage.EventStorage");
     }
 
     @Test
@@ -211,7 +215,18 @@ class ArchitectureTest {
 
     /** Complements {@link PackageCyclesTest}, which covers all modules but checks only import statements. */
     @ParameterizedTest
-    @ValueSource(strings = {"membership", "sharding", "crdt", "persistence", "runtime", "faults"})
+    @ValueSource(
+            strings = {
+                "membership",
+                "entityapi",
+                "entities",
+                "workflows",
+                "sharding",
+                "crdt",
+                "persistence",
+                "runtime",
+                "faults"
+            })
     void the_packages_of_a_module_depend_in_one_direction(String module) {
         slices().matching("dev.muster." + module + ".(*)..")
                 .should()

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 /** Checks that {@code api.txt}, the {@code @Internal} annotations and the Javadoc agree in each module with an API. */
 class InternalPackagesTest {
     private static final List<MainSource> SOURCES = MainSource.ALL.stream()
-            .filter(source -> Files.exists(source.module().resolve("api.txt")))
+            .filter(source -> Files.exists(source.module().resolve("api.txt"))
+                    || source.name().matches("(entities|workflows|sharding)\\..*"))
             .toList();
     private static final Set<String> PACKAGES = packagesOf(SOURCES.stream());
     private static final Set<String> MARKED = packagesOf(SOURCES.stream()
@@ -26,11 +27,13 @@ class InternalPackagesTest {
     void exactly_the_packages_without_api_types_are_marked_internal() throws IOException {
         Set<String> withoutApi = new TreeSet<>(PACKAGES);
         for (Path module : SOURCES.stream().map(MainSource::module).distinct().toList()) {
-            Files.readAllLines(module.resolve("api.txt"))
-                    .forEach(line -> withoutApi.remove(line.replaceFirst("\\.[A-Z].*", "")));
+            if (Files.exists(module.resolve("api.txt"))) {
+                Files.readAllLines(module.resolve("api.txt"))
+                        .forEach(line -> withoutApi.remove(line.replaceFirst("\\.[A-Z].*", "")));
+            }
         }
 
-        assertThat(MARKED).contains("dev.muster.sharding.spi").containsExactlyInAnyOrderElementsOf(withoutApi);
+        assertThat(MARKED).contains("dev.muster.entityapi.spi").containsExactlyInAnyOrderElementsOf(withoutApi);
     }
 
     @Test

@@ -24,7 +24,7 @@ class PackageCyclesTest {
     void there_are_no_cycles_between_packages() {
         Map<String, Set<String>> uses = findUses();
 
-        assertThat(uses.get("sharding.cluster")).contains("sharding.core");
+        assertThat(uses.get("sharding.cluster")).contains("entities.entity");
         assertThat(uses).containsKeys("simulation.downing", "testkit.process", "samples.demo", "benchmarks.load");
         assertThat(circlesOf(uses)).isEmpty();
     }

@@ -13,100 +13,109 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Lists the allowed dependencies on the internal packages of {@code sharding}. Anything that is not listed is
- * forbidden, so a new package needs a line here. All code may use the API in the root package.
+ * Lists the allowed dependencies on the internal packages of {@code entity-api}, {@code entities}, {@code workflows} and
+ * {@code sharding}. Anything that is not listed is forbidden, so a new package needs a line here. All code may use the
+ * API in the package {@code dev.muster.sharding}.
  */
 class ShardingLayersTest {
-    private static final String ROOT = "sharding";
+    private static final String API = "sharding";
+    private static final Pattern INTERNAL_PACKAGE = Pattern.compile("(entityapi|entities|workflows|sharding)\\..+");
+
+    /** The prefixes that the tables abbreviate. */
+    private static final Map<String, String> SHORT_NAMES = Map.of(
+            "api.", "entityapi.",
+            "foundation.", "entities.foundation.",
+            "core.", "entities.",
+            "cluster.", "sharding.cluster.");
 
     /** What each package may use, from the lowest layer up. {@code group.*} stands for all packages of a group. */
     private static final Map<String, List<String>> PACKAGES = parse("""
-            spi:
-            classfile:
-            pekko:                   classfile
-            foundation.schema:
-            foundation.codec:        classfile foundation.schema spi.Redaction
-            foundation.protocol:     spi foundation.codec foundation.schema
-            foundation.json:         foundation.codec foundation.schema
-            foundation.memory:       foundation.codec foundation.protocol
-            foundation.observation:  foundation.codec foundation.protocol
-            foundation.threads:      foundation.codec foundation.protocol
-            foundation.request:      foundation.codec foundation.memory foundation.observation foundation.threads
-            foundation.request:      foundation.protocol spi.RejectionCodes
-            foundation.watch:        foundation.codec foundation.protocol foundation.memory foundation.request
-            foundation.subscription: foundation.codec foundation.protocol foundation.memory
-            foundation.subscription: foundation.request foundation.threads foundation.watch
-            threads:                 foundation.threads
-            core.lifecycle:          foundation.request
-            core.journal:            foundation.* pekko
-            core.delivery:           foundation.* core.journal
-            core.archive:            foundation.* core.delivery core.journal
-            core.behavior:           foundation.* spi core.delivery
-            core.storage:            foundation.* core.behavior core.delivery core.journal core.lifecycle
-            core.storage:            pekko.PluginValues
-            core.keyed:              foundation.* core.behavior core.delivery
-            core.entity:             foundation.* core.behavior core.delivery core.journal core.keyed
-            core.entity:             core.archive core.lifecycle core.storage
-            core.outbox:             foundation.* core.behavior core.delivery core.entity core.lifecycle
-            core.watch:              foundation.* core.behavior core.entity core.lifecycle core.storage
-            core.pipe:               foundation.* core.behavior core.entity core.keyed core.lifecycle
-            core.deferred:           foundation.* core.behavior core.delivery core.entity core.keyed core.pipe
-            core.shard:              foundation.* core.entity core.lifecycle
-            core.shard:              core.deferred core.outbox core.pipe core.watch
-            limit:                   foundation.* core.behavior spi.WorkflowOrigin
-            workflow.saga:           spi core.behavior
-            workflow:                foundation.* spi core.behavior core.delivery core.entity limit workflow.saga
-            cluster.handoff:         foundation.* core.entity core.lifecycle core.shard
-            cluster.transport:       foundation.* cluster.handoff.LeaveStatus
-            cluster.release:         foundation.* core.journal core.storage workflow
-            cluster.placement:       foundation.* pekko cluster.release core.lifecycle.HandOffDeadlines
-            cluster.reference:       foundation.* core.behavior core.delivery core.entity spi.WorkflowStart
-            cluster.routing:         foundation.* core.* workflow cluster.placement cluster.release cluster.transport
-            cluster.routing:         pekko cluster.handoff cluster.reference
-            bridge:                  foundation.* spi core.* limit workflow.* cluster.*
-            bridge.startup:          foundation.* pekko core.* limit workflow.* cluster.* bridge
-            testkit.simulation:      foundation.* core.* limit workflow.* cluster.release cluster.routing bridge
-            testkit.simulation:      pekko.PluginValues cluster.handoff cluster.reference
-            testkit:                 foundation.* spi core.* workflow testkit.simulation
+            api.spi:
+            api.classfile:
+            api.schema:
+            api.codec:                   api.classfile api.schema api.spi.Redaction
+            api.protocol:                api.spi api.codec api.schema
+            api.json:                    api.codec api.schema
+            api.client:                  api.spi api.codec api.schema api.protocol api.json
+            core.pekko:
+            foundation.memory:           api.codec api.protocol
+            foundation.observation:      api.codec api.protocol
+            foundation.threads:          api.codec api.protocol
+            foundation.request:          api.codec api.protocol api.spi.RejectionCodes
+            foundation.request:          foundation.memory foundation.observation foundation.threads
+            foundation.watch:            api.codec api.protocol foundation.memory foundation.request
+            foundation.subscription:     api.codec api.protocol foundation.memory
+            foundation.subscription:     foundation.request foundation.threads foundation.watch
+            core.lifecycle:              foundation.request
+            core.journal:                api.* foundation.* core.pekko
+            core.delivery:               api.* foundation.* core.journal
+            core.archive:                api.* foundation.* core.delivery core.journal
+            core.behavior:               api.* foundation.* core.delivery
+            core.storage:                api.* foundation.* core.behavior core.delivery core.journal core.lifecycle
+            core.storage:                core.pekko.PluginValues
+            core.keyed:                  api.* foundation.* core.behavior core.delivery
+            core.entity:                 api.* foundation.* core.behavior core.delivery core.journal core.keyed
+            core.entity:                 core.archive core.lifecycle core.storage
+            core.outbox:                 api.* foundation.* core.behavior core.delivery core.entity core.lifecycle
+            core.watch:                  api.* foundation.* core.behavior core.entity core.lifecycle core.storage
+            core.pipe:                   api.* foundation.* core.behavior core.entity core.keyed core.lifecycle
+            core.deferred:               api.* foundation.* core.behavior core.delivery core.entity core.keyed core.pipe
+            core.shard:                  api.* foundation.* core.entity core.lifecycle
+            core.shard:                  core.deferred core.outbox core.pipe core.watch
+            core.reference:              api.* foundation.* core.behavior core.delivery core.entity
+            workflows.limit:             api.* foundation.* core.behavior
+            workflows.saga:              api.spi core.behavior
+            workflows.runner:            api.* foundation.* core.behavior core.delivery core.entity
+            workflows.runner:            workflows.limit workflows.saga
+            sharding.pekko:              api.classfile
+            sharding.threads:            foundation.threads
+            cluster.handoff:             api.* foundation.* core.entity core.lifecycle core.shard
+            cluster.transport:           api.* foundation.* cluster.handoff.LeaveStatus
+            cluster.release:             api.* foundation.* core.journal core.storage workflows.runner
+            cluster.placement:           api.* foundation.* sharding.pekko cluster.release core.lifecycle.HandOffDeadlines
+            cluster.routing:             api.* core.* workflows.runner sharding.pekko
+            cluster.routing:             cluster.handoff cluster.placement cluster.release cluster.transport
+            sharding.bridge:             api.* core.* workflows.* cluster.*
+            sharding.bridge.startup:     api.* core.* workflows.* cluster.* sharding.pekko sharding.bridge
+            sharding.testkit.simulation: api.* core.* workflows.* cluster.handoff cluster.release cluster.routing
+            sharding.testkit.simulation: sharding.bridge
+            sharding.testkit:            api.* core.* workflows.runner sharding.testkit.simulation
+            sharding.assembly:           api.spi sharding.bridge sharding.bridge.startup sharding.testkit
             """);
 
-    /** What the classes of the root package may use besides {@code spi}. */
+    /** What the classes of the API may use besides {@code spi}. */
     private static final Map<String, List<String>> ENTRY_POINTS = parse("""
-            EntityKit:     testkit.KitHost
-            ProtocolTable: bridge.TypeProtocols
-            Sharding:      bridge.startup.NodeEntities
-            Wiring:        bridge core.behavior foundation.codec foundation.protocol workflow
+            sharding.EntityType: api.codec.WireNames
             """);
 
     /** What the other modules, or some of their packages, may use. */
     private static final Map<String, List<String>> MODULES = parse("""
-            runtime:                bridge bridge.startup cluster.placement cluster.release
+            runtime:                sharding.bridge sharding.bridge.startup cluster.placement cluster.release api.client
             runtime:                foundation.memory foundation.observation foundation.subscription foundation.threads
-            runtime.ApplicationKit: testkit.simulation
-            runtime.EntityContext:  core.behavior.EntityBehavior testkit.simulation
-            runtime.EntityContext:  core.pipe.OwnedResources
-            runtime.admin:          spi.RepairPreview foundation.protocol.DeletionHold
-            runtime.api:            foundation.json foundation.schema spi.RejectionCodes spi.WorkflowRuntime
-            runtime.consumer:       testkit.simulation foundation.protocol.DeletionHold
-            runtime.coordination:   testkit.simulation
+            runtime.ApplicationKit: sharding.testkit.simulation
+            runtime.EntityContext:  core.behavior.EntityBehavior core.pipe.OwnedResources api.spi.ApiAccess
+            runtime.EntityContext:  sharding.testkit.simulation sharding.testkit.KitHost
+            runtime.admin:          api.spi.ApiAccess api.spi.RepairPreview api.protocol.DeletionHold
+            runtime.api:            api.json api.schema api.spi.RejectionCodes api.spi.WorkflowRuntime
+            runtime.consumer:       sharding.testkit.simulation api.protocol.DeletionHold
+            runtime.coordination:   sharding.testkit.simulation
             runtime.durable:        core.journal
             runtime.http:           foundation.request.IdempotencyKey
-            runtime.kit:            classfile testkit.simulation foundation.request.SuspendedSenders
-            runtime.node:           limit.RateLimitStats foundation.protocol.ShardingStats workflow.UndoneWorkflows
-            runtime.overload:       foundation.protocol.ShardingStats
-            runtime.schedule:       core.delivery.Recurrence foundation.codec foundation.request testkit.simulation
-            runtime.schedule:       core.behavior.OutboxController foundation.protocol spi.WorkflowStart
-            runtime.startup:        pekko.PekkoVersionCheck
+            runtime.kit:            api.classfile sharding.testkit.simulation foundation.request.SuspendedSenders
+            runtime.node:           workflows.limit.RateLimitStats workflows.runner.UndoneWorkflows
+            runtime.node:           api.protocol.ShardingStats
+            runtime.overload:       api.protocol.ShardingStats
+            runtime.schedule:       core.delivery.Recurrence api.codec foundation.request sharding.testkit.simulation
+            runtime.schedule:       core.behavior.OutboxController api.protocol api.spi.WorkflowStart
+            runtime.startup:        sharding.pekko.PekkoVersionCheck
             runtime.store:          core.journal
-            runtime.view:           testkit.simulation foundation.protocol.ShardingStats
-            runtime.web:            foundation.codec.TypeCodec foundation.json foundation.request.UnkeyedAsk
-            client:                 bridge.RequestJson foundation.json foundation.schema spi.RejectionCodes
-            client:                 spi.WorkflowRuntime
+            runtime.view:           sharding.testkit.simulation api.protocol.ShardingStats
+            runtime.web:            api.codec.TypeCodec api.json foundation.request.UnkeyedAsk
+            client:                 api.client api.json api.schema api.spi.RejectionCodes api.spi.WorkflowRuntime
             micrometer:             foundation.observation
-            spring:                 cluster.release.ApplicationStart foundation.json.ProblemType
-            spring:                 foundation.json.FailureProblem foundation.request.UnkeyedAsk
-            spring:                 bridge.OutsideCalls
-            spring:                 testkit.simulation.CurrentSimulation
+            spring:                 cluster.release.ApplicationStart api.json.ProblemType api.json.FailureProblem
+            spring:                 foundation.request.UnkeyedAsk sharding.bridge.OutsideCalls
+            spring:                 sharding.testkit.simulation.CurrentSimulation
             testkit.monitor:        foundation.observation.TurnObserver
             benchmarks:             cluster.placement foundation.subscription.TopicEntity
             """);
@@ -126,8 +135,7 @@ class ShardingLayersTest {
         assertThat(MainSource.ALL.stream()
                         .filter(source -> !source.name().endsWith("package-info"))
                         .map(MainSource::packageName)
-                        .filter(name -> name.startsWith(ROOT + "."))
-                        .map(ShardingLayersTest::withoutRoot)
+                        .filter(name -> INTERNAL_PACKAGE.matcher(name).matches())
                         .distinct())
                 .containsExactlyInAnyOrderElementsOf(PACKAGES.keySet());
     }
@@ -144,9 +152,10 @@ class ShardingLayersTest {
     }
 
     @Test
-    void the_foundation_and_the_core_do_not_refer_to_workflows() {
+    void entities_and_their_codec_do_not_refer_to_workflows() {
         assertThat(MainSource.ALL.stream()
-                        .filter(source -> source.name().matches("sharding\\.(foundation|core)\\..*"))
+                        .filter(source -> source.name()
+                                .matches("(entityapi\\.(codec|schema|json|protocol)|entities(?!\\.reference))\\..*"))
                         .filter(source -> WORKFLOW_USE.matcher(source.text()).find())
                         .map(MainSource::name))
                 .isEmpty();
@@ -158,7 +167,7 @@ class ShardingLayersTest {
                 "import (org\\.apache\\.pekko|dev\\.muster\\.sharding\\.\\w*(Entity|Request(?!Context;)|Workflow))");
 
         assertThat(MainSource.ALL.stream()
-                        .filter(source -> source.name().startsWith("sharding.foundation.codec."))
+                        .filter(source -> source.name().startsWith("entityapi.codec."))
                         .filter(source -> foreign.matcher(source.text()).find())
                         .map(MainSource::name))
                 .isEmpty();
@@ -171,7 +180,7 @@ class ShardingLayersTest {
                 Pattern.compile("(instanceof\\s+|\\((?=\\w+\\)))(RequestDelivery|RequestInput|InternalInput)\\b");
 
         assertThat(MainSource.ALL.stream()
-                        .filter(source -> source.name().startsWith("sharding.core."))
+                        .filter(source -> source.name().matches("entities\\.(?!foundation|reference).*"))
                         .filter(source -> classTest.matcher(source.text()).find())
                         .map(MainSource::name))
                 .isEmpty();
@@ -179,16 +188,16 @@ class ShardingLayersTest {
 
     @ParameterizedTest
     @CsvSource({
-        "sharding.Entity, sharding.core.behavior.EntityBehavior",
+        "sharding.Entity, entities.behavior.EntityBehavior",
         "sharding.Sharding, sharding.bridge.startup.StoreChecks",
-        "sharding.foundation.codec.TypeCodec, sharding.workflow.saga.WorkflowState",
-        "sharding.core.entity.Activation, sharding.cluster.routing.ShardRouter",
-        "sharding.cluster.transport.RemoteAsk, sharding.core.entity.Activation",
-        "sharding.unlisted.Any, sharding.foundation.codec.TypeCodec",
-        "runtime.Node, sharding.core.entity.Activation",
+        "entityapi.codec.TypeCodec, workflows.saga.WorkflowState",
+        "entities.entity.Activation, sharding.cluster.routing.ShardRouter",
+        "sharding.cluster.transport.RemoteAsk, entities.entity.Activation",
+        "sharding.unlisted.Any, entityapi.codec.TypeCodec",
+        "runtime.Node, entities.entity.Activation",
         "runtime.Node, sharding.bridge.unlisted.Any",
         "runtime.web.Json, sharding.testkit.simulation.Trace",
-        "samples.Any, sharding.spi.EntityRuntime"
+        "samples.Any, entityapi.spi.EntityRuntime"
     })
     void an_unlisted_dependency_is_reported(String user, String used) {
         MainSource source = new MainSource(Path.of("any"), user, "import dev.muster." + used + ";");
@@ -199,20 +208,21 @@ class ShardingLayersTest {
     private static List<String> findForbiddenUses(MainSource source) {
         List<String> allowed = allowedFor(source);
         return source.usedClasses()
-                .filter(used -> MainSource.packageOf(used).startsWith(ROOT + "."))
+                .filter(used ->
+                        INTERNAL_PACKAGE.matcher(MainSource.packageOf(used)).matches())
                 .filter(used -> !MainSource.packageOf(used).equals(source.packageName()))
-                .filter(used -> !allows(allowed, withoutRoot(used)))
+                .filter(used -> !allows(allowed, used))
                 .map(used -> source.name() + " uses " + used)
                 .toList();
     }
 
     private static List<String> allowedFor(MainSource source) {
         List<String> allowed = new ArrayList<>();
-        if (source.packageName().equals(ROOT)) {
-            allowed.add("spi");
-            allowed.addAll(ENTRY_POINTS.getOrDefault(withoutRoot(source.name()), List.of()));
-        } else if (source.name().startsWith(ROOT + ".")) {
-            allowed.addAll(PACKAGES.getOrDefault(withoutRoot(source.packageName()), List.of()));
+        if (source.packageName().equals(API)) {
+            allowed.add("entityapi.spi");
+            allowed.addAll(ENTRY_POINTS.getOrDefault(source.name(), List.of()));
+        } else if (INTERNAL_PACKAGE.matcher(source.packageName()).matches()) {
+            allowed.addAll(PACKAGES.getOrDefault(source.packageName(), List.of()));
         } else {
             MODULES.forEach((user, used) -> {
                 if (isWithin(source.name(), user)) {
@@ -235,14 +245,18 @@ class ShardingLayersTest {
         return (name + ".").startsWith(prefix + ".");
     }
 
-    private static String withoutRoot(String name) {
-        return name.substring(ROOT.length() + 1);
+    private static String expand(String name) {
+        String prefix = name.substring(0, name.indexOf('.') + 1);
+        return SHORT_NAMES.getOrDefault(prefix, prefix) + name.substring(prefix.length());
     }
 
     private static Map<String, List<String>> parse(String table) {
         Map<String, List<String>> rows = new LinkedHashMap<>();
         table.lines()
-                .map(line -> Pattern.compile("[: ]+").splitAsStream(line).toList())
+                .map(line -> Pattern.compile("[: ]+")
+                        .splitAsStream(line)
+                        .map(ShardingLayersTest::expand)
+                        .toList())
                 .forEach(words -> rows.computeIfAbsent(words.get(0), any -> new ArrayList<>())
                         .addAll(words.subList(1, words.size())));
         return rows;

@@ -41,6 +41,9 @@ abstract class ThreadOwnershipRules {
     void only_the_owner_and_the_listed_exceptions_create_threads_pools_and_timers() {
         JavaClasses library = ArchitectureTest.MUSTER.that(JavaClass.Predicates.resideInAnyPackage(
                 "dev.muster.membership..",
+                "dev.muster.entityapi..",
+                "dev.muster.entities..",
+                "dev.muster.workflows..",
                 "dev.muster.sharding..",
                 "dev.muster.crdt..",
                 "dev.muster.persistence..",

@@ -3,7 +3,8 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.entityapi.schema.EntitySchema;
+import dev.muster.sharding.bridge.EntityTypeAccess;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,10 +22,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @SuppressWarnings("SameNameButDifferent") // Both releases use the same names.
 class AsksOfRepeatedHandlersTest {
     private static final Duration LONG = Duration.ofMinutes(3);
-    private static final EntitySchema FORMER = ProtocolTable.of(
-                    List.of(new EntityType<>(FormerShop.class, FormerShop::new, EntitySettings.defaults())))
-            .types()
-            .get("Shop")
+    private static final EntitySchema FORMER = EntityTypeAccess.protocolOf(
+                    ProtocolTable.of(
+                            List.of(new EntityType<>(FormerShop.class, FormerShop::new, EntitySettings.defaults()))),
+                    "Shop")
             .schema();
 
     private final ClusterKit app = ClusterKit.of(

@@ -1,10 +1,10 @@
 package dev.muster.sharding;
 
+import static dev.muster.entities.behavior.EntityBehavior.MAX_PENDING_PIPES;
 import static dev.muster.sharding.Programmable.failingUntil;
 import static dev.muster.sharding.Programmable.run;
 import static dev.muster.sharding.ProgrammableCluster.OUTBOX_LIMIT;
 import static dev.muster.sharding.ProgrammableNode.PATIENCE;
-import static dev.muster.sharding.core.behavior.EntityBehavior.MAX_PENDING_PIPES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 

@@ -5,9 +5,9 @@ import static dev.muster.sharding.ProgrammableNode.PATIENCE;
 import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Run;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

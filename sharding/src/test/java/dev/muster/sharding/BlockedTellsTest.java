@@ -5,11 +5,11 @@ import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
 import dev.muster.sharding.Programmable.Erase;
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Notes;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import dev.muster.entities.foundation.threads.EntityThreads;
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Notes;
-import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -3,10 +3,10 @@ package dev.muster.sharding;
 import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.threads.EntityThreads;
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Plan;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
-import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,9 +8,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.LoggerFactory;
 
-/** Collects what the sharding module logs, from any thread. */
+/** Collects what Muster logs, from any thread. */
 public final class CapturedLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
-    private final Logger logger = (Logger) LoggerFactory.getLogger("dev.muster.sharding");
+    private final Logger logger = (Logger) LoggerFactory.getLogger("dev.muster");
     private final Queue<ILoggingEvent> events = new ConcurrentLinkedQueue<>();
 
     public CapturedLog() {

@@ -3,7 +3,7 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.build.Seeds;
-import dev.muster.sharding.foundation.codec.DrawnState;
+import dev.muster.entityapi.codec.DrawnState;
 import java.lang.reflect.Constructor;
 import java.net.URL;
 import java.net.URLClassLoader;

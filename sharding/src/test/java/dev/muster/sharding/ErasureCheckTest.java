@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.foundation.protocol.DeletionHold;
+import dev.muster.entityapi.protocol.DeletionHold;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -6,10 +6,10 @@ import static dev.muster.sharding.ProgrammableCluster.OUTBOX_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.muster.entities.reference.EntityGateway;
 import dev.muster.sharding.Programmable.Erase;
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Run;
-import dev.muster.sharding.cluster.reference.EntityGateway;
 import dev.muster.sharding.testkit.simulation.HandOffs;
 import java.time.Duration;
 import java.util.ArrayList;

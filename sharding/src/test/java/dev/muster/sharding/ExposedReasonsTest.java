@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entityapi.client.RequestJson;
+import dev.muster.entityapi.spi.Redaction;
 import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Note;
 import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
-import dev.muster.sharding.bridge.RequestJson;
-import dev.muster.sharding.spi.Redaction;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.workflows.saga.WorkflowState;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 

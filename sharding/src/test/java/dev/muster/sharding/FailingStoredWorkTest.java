@@ -5,10 +5,10 @@ import static dev.muster.sharding.ProgrammableNode.PATIENCE;
 import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.delivery.WakeupSchedule;
+import dev.muster.entities.delivery.WakeupScheduleActor;
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Run;
-import dev.muster.sharding.core.delivery.WakeupSchedule;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,7 +3,7 @@ package dev.muster.sharding;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.typesafe.config.Config;
-import dev.muster.sharding.core.storage.StoredEvent;
+import dev.muster.entities.storage.StoredEvent;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -3,10 +3,10 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.cluster.release.ApplicationStart;
 import dev.muster.sharding.cluster.release.ReleaseManager;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -2,11 +2,11 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.foundation.protocol.OtherRelease;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.protocol.UpcastRegistry;
-import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entityapi.protocol.OtherRelease;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.protocol.UpcastRegistry;
+import dev.muster.entityapi.schema.EntitySchema;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entityapi.json.FailureProblem;
 import dev.muster.sharding.bridge.OutsideCalls;
-import dev.muster.sharding.foundation.json.FailureProblem;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import dev.muster.sharding.core.entity.LocalEntities;
+import dev.muster.entities.entity.LocalEntities;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.muster.sharding;
 
+import dev.muster.entities.foundation.subscription.FollowedSource;
 import dev.muster.sharding.bridge.EntityTypeAccess;
-import dev.muster.sharding.foundation.subscription.FollowedSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -104,8 +104,7 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
                     publisher.subscribe(subscriber);
                     publisher.submit("");
                 };
-                EntityTypeAccess.get()
-                        .behaviorOf(this)
+                EntityTypeAccess.behaviorOf(this)
                         .follow(
                                 "source",
                                 new FollowedSource<>(once, element -> request, cause -> request, any -> false));

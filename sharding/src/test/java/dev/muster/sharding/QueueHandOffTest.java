@@ -3,7 +3,7 @@ package dev.muster.sharding;
 import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryBudget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.limit.RateLimiter;
+import dev.muster.workflows.limit.RateLimiter;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -5,15 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.journal.StoreLimits;
+import dev.muster.entities.journal.StoreSetup;
+import dev.muster.entities.journal.SystemStore;
+import dev.muster.entities.journal.UnloadableSnapshot;
+import dev.muster.entities.pekko.PluginValues;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.membership.store.Snapshot;
 import dev.muster.membership.store.SnapshotRange;
 import dev.muster.sharding.SnapshotSchemaChangeTest.Purse;
-import dev.muster.sharding.core.journal.StoreSetup;
-import dev.muster.sharding.core.journal.StubStore;
-import dev.muster.sharding.core.journal.UnloadableSnapshot;
-import dev.muster.sharding.pekko.PluginValues;
+import dev.muster.simulation.store.StubStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -53,7 +56,8 @@ class RecoveryStepsTest {
                 Behaviors.empty(),
                 "muster",
                 BootstrapSetup.create(ConfigFactory.load("sharding-test"))
-                        .and(new StoreSetup(system -> new ScriptedStore().toSystemStore()))));
+                        .and(new StoreSetup(system -> new SystemStore(
+                                new ScriptedStore(), StoreLimits.NONE, Platform.of(system), Runnable::run)))));
         ScriptedSession writer = new ScriptedSession(LongStream.empty());
         SESSIONS.add(() -> writer);
         newHost().ask("p", new Purse.Add(1));

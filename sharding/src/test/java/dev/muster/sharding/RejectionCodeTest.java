@@ -3,10 +3,10 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.FailureCodec;
-import dev.muster.sharding.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.FailureCodec;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entityapi.codec.Cbor;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

@@ -1,31 +1,31 @@
 package dev.muster.sharding;
 
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.behavior.EntityEnvironment;
+import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.entities.delivery.ReplyRetention;
+import dev.muster.entities.delivery.WakeupScheduleActor;
+import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entities.entity.LocalEntities;
+import dev.muster.entities.entity.OutboxSender;
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.threads.EntityThreads;
+import dev.muster.entities.lifecycle.HandOffDeadlines;
+import dev.muster.entities.shard.ShardHost;
+import dev.muster.entities.storage.RebuildLimiter;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.protocol.MessageLimit;
+import dev.muster.entityapi.protocol.RolloutGuard;
 import dev.muster.membership.NodeLease;
 import dev.muster.sharding.bridge.EntityTypeAccess;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
-import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
-import dev.muster.sharding.core.delivery.ReplyRetention;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor;
-import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.core.entity.LocalEntities;
-import dev.muster.sharding.core.entity.OutboxSender;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
-import dev.muster.sharding.core.shard.ShardHost;
-import dev.muster.sharding.core.storage.RebuildLimiter;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.protocol.MessageLimit;
-import dev.muster.sharding.foundation.protocol.RolloutGuard;
-import dev.muster.sharding.foundation.request.OutboxMessageKey;
-import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.threads.EntityThreads;
-import dev.muster.sharding.workflow.StuckWorkflows;
-import dev.muster.sharding.workflow.UndoneWorkflows;
-import dev.muster.sharding.workflow.WorkflowEnvironment;
+import dev.muster.workflows.runner.StuckWorkflows;
+import dev.muster.workflows.runner.UndoneWorkflows;
+import dev.muster.workflows.runner.WorkflowEnvironment;
 import java.time.Instant;
 import java.util.Set;
 import java.util.UUID;
@@ -118,7 +118,7 @@ final class ReleaseHost<E extends Entity<E>> {
         };
         this.typeContext = new EntityTypeContext(
                 TestProtocols.of(type),
-                () -> EntityTypeAccess.get().newBehavior(type),
+                () -> EntityTypeAccess.newBehavior(type),
                 type.settings(),
                 new MessageLimit(1 << 20, "of this test"),
                 none,
@@ -200,7 +200,7 @@ final class ReleaseHost<E extends Entity<E>> {
         }
 
         @Override
-        public void replyEncoded(dev.muster.sharding.foundation.request.EncodedReply given) {
+        public void replyEncoded(dev.muster.entities.foundation.request.EncodedReply given) {
             throw new AssertionError("no request here has a key");
         }
 

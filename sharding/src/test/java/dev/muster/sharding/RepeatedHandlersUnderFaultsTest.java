@@ -2,7 +2,8 @@ package dev.muster.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.entityapi.schema.EntitySchema;
+import dev.muster.sharding.bridge.EntityTypeAccess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -508,8 +509,8 @@ class RepeatedHandlersUnderFaultsTest {
 
     private void setRollout(boolean isInProgress) {
         app.cluster().runningNodes().forEach(node -> {
-            EntitySchema shops = FORMER.types().get("Shop").schema();
-            EntitySchema carts = FORMER.types().get("Cart").schema();
+            EntitySchema shops = EntityTypeAccess.protocolOf(FORMER, "Shop").schema();
+            EntitySchema carts = EntityTypeAccess.protocolOf(FORMER, "Cart").schema();
             node.typeContextOf(Shop.class).rollout().update(isInProgress ? shops : null, isInProgress);
             node.typeContextOf(Cart.class).rollout().update(isInProgress ? carts : null, isInProgress);
         });

@@ -8,8 +8,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entityapi.spi.WaitingReplies;
 import dev.muster.sharding.WorkflowStatus.Phase;
-import dev.muster.sharding.spi.WaitingReplies;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.time.Instant;

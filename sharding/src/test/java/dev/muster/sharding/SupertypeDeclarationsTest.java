@@ -3,8 +3,8 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.schema.EntitySchema;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,6 +1,7 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.sharding.bridge.EntityTypeAccess;
 import java.util.List;
 
 /** Builds entity protocols as a node does, for tests of internal packages. */
@@ -8,6 +9,6 @@ public final class TestProtocols {
     private TestProtocols() {}
 
     public static TypeProtocol of(EntityType<?> type) {
-        return ProtocolTable.of(List.of(type)).types().get(type.name());
+        return EntityTypeAccess.protocolOf(ProtocolTable.of(List.of(type)), type.name());
     }
 }

@@ -1,6 +1,6 @@
 package dev.muster.sharding;
 
-import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.entityapi.codec.Cbor;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.muster.sharding.core.entity.RequestRejector;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
+import dev.muster.entities.entity.RequestRejector;
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.ShardingStats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

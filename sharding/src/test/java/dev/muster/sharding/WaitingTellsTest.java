@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.cluster.reference.EntityGateway;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
-import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.entities.reference.EntityGateway;
+import dev.muster.entityapi.protocol.ShardingStats;
+import dev.muster.entityapi.schema.EntitySchema;
+import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.testkit.simulation.SimulatedStore;
 import java.time.Duration;
 import java.util.List;
@@ -26,10 +27,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("extended")
 class WaitingTellsTest {
     private static final Duration LONG = Duration.ofMinutes(5);
-    private static final EntitySchema FORMER = ProtocolTable.of(
-                    List.of(new EntityType<>(FormerTape.class, FormerTape::new, EntitySettings.defaults())))
-            .types()
-            .get("Tape")
+    private static final EntitySchema FORMER = EntityTypeAccess.protocolOf(
+                    ProtocolTable.of(
+                            List.of(new EntityType<>(FormerTape.class, FormerTape::new, EntitySettings.defaults()))),
+                    "Tape")
             .schema();
 
     private ClusterKit app;

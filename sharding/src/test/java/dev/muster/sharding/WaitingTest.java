@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import dev.muster.sharding.core.behavior.DeferredReplyQueue;
+import dev.muster.entities.behavior.DeferredReplyQueue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,9 +3,9 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entities.delivery.WakeupScheduleActor.Register;
+import dev.muster.entities.shard.ShardHost;
 import dev.muster.sharding.cluster.routing.ShardStorageActors;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
-import dev.muster.sharding.core.shard.ShardHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -9,7 +9,7 @@ import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Note;
 import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.workflows.saga.WorkflowState;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

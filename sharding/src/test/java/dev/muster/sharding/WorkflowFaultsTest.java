@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.junit.jupiter.api.Named.named;
 
+import dev.muster.entityapi.codec.WireCodec;
 import dev.muster.sharding.Scripted.Harness;
 import dev.muster.sharding.Scripted.Note;
 import dev.muster.sharding.Scripted.Plan;
 import dev.muster.sharding.Scripted.Service;
-import dev.muster.sharding.foundation.codec.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -235,7 +235,7 @@ class WorkflowTest {
         purchase.restart();
         last(purchase).reply(0L);
         assertThat(where(purchase)).isEqualTo("RUNNING order");
-        assertThat(((dev.muster.sharding.workflow.saga.WorkflowState<?>) purchase.state()).currentPlan())
+        assertThat(((dev.muster.workflows.saga.WorkflowState<?>) purchase.state()).currentPlan())
                 .isEqualTo(new Purchase.Plan("ann", 5, "eve", ""));
     }
 

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.muster.sharding.core.delivery.WakeupEntries;
-import dev.muster.sharding.core.delivery.WakeupSchedule;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor;
-import dev.muster.sharding.core.journal.JournalSession;
-import dev.muster.sharding.core.journal.SystemStore;
+import dev.muster.entities.delivery.WakeupEntries;
+import dev.muster.entities.delivery.WakeupSchedule;
+import dev.muster.entities.delivery.WakeupScheduleActor;
+import dev.muster.entities.journal.JournalSession;
+import dev.muster.entities.journal.SystemStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,8 +3,9 @@ package dev.muster.sharding;
 import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.RolloutGuard;
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.RolloutGuard;
+import dev.muster.sharding.bridge.EntityTypeAccess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -112,10 +113,10 @@ class WritesDuringRolloutTest {
         diary = sharding.entity(Diary.class, "d");
         rollout = ProtocolRegistry.of(kit.system()).rollout("Diary");
         rollout.update(
-                ProtocolTable.of(List.of(
-                                new EntityType<>(FormerDiary.class, FormerDiary::new, EntitySettings.defaults())))
-                        .types()
-                        .get("Diary")
+                EntityTypeAccess.protocolOf(
+                                ProtocolTable.of(List.of(new EntityType<>(
+                                        FormerDiary.class, FormerDiary::new, EntitySettings.defaults()))),
+                                "Diary")
                         .schema(),
                 true);
     }

@@ -1,11 +1,11 @@
 package dev.muster.client;
 
+import dev.muster.entityapi.schema.ValueShape;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.schema.ValueShape;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

@@ -1,7 +1,7 @@
 package dev.muster.client;
 
+import dev.muster.entityapi.client.RequestJson;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.bridge.RequestJson;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

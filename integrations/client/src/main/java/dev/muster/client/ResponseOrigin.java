@@ -1,7 +1,7 @@
 package dev.muster.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.muster.sharding.foundation.schema.ValueShape;
+import dev.muster.entityapi.schema.ValueShape;
 import java.net.http.HttpHeaders;
 import java.util.Collections;
 import java.util.HashSet;

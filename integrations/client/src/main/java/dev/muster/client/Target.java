@@ -1,12 +1,12 @@
 package dev.muster.client;
 
+import dev.muster.entityapi.client.RequestJson;
+import dev.muster.entityapi.json.InvalidJsonException;
+import dev.muster.entityapi.schema.ValueShape;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.bridge.RequestJson;
-import dev.muster.sharding.foundation.json.InvalidJsonException;
-import dev.muster.sharding.foundation.schema.ValueShape;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;

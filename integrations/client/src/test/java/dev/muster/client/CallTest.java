@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.client.Shop.Counter;
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityException;
@@ -23,7 +24,6 @@ import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.json.ProblemType;
 import java.math.BigDecimal;
 import java.net.Socket;
 import java.net.http.HttpClient;

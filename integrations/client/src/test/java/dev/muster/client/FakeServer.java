@@ -2,7 +2,7 @@ package dev.muster.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.muster.sharding.foundation.json.ProblemType;
+import dev.muster.entityapi.json.ProblemType;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

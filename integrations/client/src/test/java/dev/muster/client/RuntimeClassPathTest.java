@@ -3,8 +3,8 @@ package dev.muster.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.runtime.Node;
-import dev.muster.sharding.foundation.json.ProblemType;
 import java.io.File;
 import java.io.IOException;
 import java.net.URL;

@@ -8,11 +8,11 @@ import static dev.muster.client.FakeServer.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.client.Shop.Counter;
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.json.ProblemType;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

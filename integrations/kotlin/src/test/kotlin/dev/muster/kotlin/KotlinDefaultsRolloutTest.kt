@@ -3,11 +3,11 @@ package dev.muster.kotlin
 import dev.muster.sharding.DurableEntity
 import dev.muster.sharding.Request
 import dev.muster.sharding.Wire
-import dev.muster.sharding.foundation.codec.InitialValues
-import dev.muster.sharding.foundation.codec.ReleaseMismatchException
-import dev.muster.sharding.foundation.protocol.RolloutGuard
-import dev.muster.sharding.foundation.protocol.TypeProtocol
-import dev.muster.sharding.foundation.protocol.UpcastRegistry
+import dev.muster.entityapi.codec.InitialValues
+import dev.muster.entityapi.codec.ReleaseMismatchException
+import dev.muster.entityapi.protocol.RolloutGuard
+import dev.muster.entityapi.protocol.TypeProtocol
+import dev.muster.entityapi.protocol.UpcastRegistry
 import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatThrownBy
 import org.junit.jupiter.api.Test

@@ -5,8 +5,8 @@ import com.fasterxml.jackson.annotation.JsonProperty
 import dev.muster.sharding.Entity
 import dev.muster.sharding.Request
 import dev.muster.sharding.Wire
-import dev.muster.sharding.foundation.json.InvalidJsonException
-import dev.muster.sharding.bridge.RequestJson
+import dev.muster.entityapi.json.InvalidJsonException
+import dev.muster.entityapi.client.RequestJson
 import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatExceptionOfType
 import org.junit.jupiter.api.Test

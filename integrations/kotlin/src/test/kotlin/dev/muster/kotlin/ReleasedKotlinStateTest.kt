@@ -2,10 +2,10 @@ package dev.muster.kotlin
 
 import dev.muster.sharding.DurableEntity
 import dev.muster.sharding.Wire
-import dev.muster.sharding.foundation.codec.Cbor
-import dev.muster.sharding.foundation.codec.EncodedValue
-import dev.muster.sharding.foundation.protocol.TypeProtocol
-import dev.muster.sharding.foundation.protocol.UpcastRegistry
+import dev.muster.entityapi.codec.Cbor
+import dev.muster.entityapi.codec.EncodedValue
+import dev.muster.entityapi.protocol.TypeProtocol
+import dev.muster.entityapi.protocol.UpcastRegistry
 import java.util.HexFormat
 import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.Test

@@ -1,7 +1,7 @@
 package dev.muster.micrometer;
 
+import dev.muster.entities.foundation.observation.Observers;
 import dev.muster.runtime.Node;
-import dev.muster.sharding.foundation.observation.Observers;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package dev.muster.micrometer;
 
+import dev.muster.entities.foundation.observation.Observers;
+import dev.muster.entities.foundation.observation.Tracer;
 import dev.muster.runtime.Node;
-import dev.muster.sharding.foundation.observation.Observers;
-import dev.muster.sharding.foundation.observation.Tracer;
 import io.micrometer.observation.ObservationRegistry;
 
 /**

@@ -1,8 +1,8 @@
 package dev.muster.micrometer;
 
-import dev.muster.sharding.foundation.observation.EntityStep;
-import dev.muster.sharding.foundation.observation.TraceContext;
-import dev.muster.sharding.foundation.observation.Tracer;
+import dev.muster.entities.foundation.observation.EntityStep;
+import dev.muster.entities.foundation.observation.TraceContext;
+import dev.muster.entities.foundation.observation.Tracer;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.observation.transport.Kind;

@@ -1,7 +1,7 @@
 package dev.muster.micrometer;
 
-import dev.muster.sharding.foundation.observation.EntityStep;
-import dev.muster.sharding.foundation.observation.StepRecorder;
+import dev.muster.entities.foundation.observation.EntityStep;
+import dev.muster.entities.foundation.observation.StepRecorder;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.MeterRegistry;

@@ -1,6 +1,6 @@
 package dev.muster.testkit.monitor;
 
-import dev.muster.sharding.foundation.observation.TurnObserver;
+import dev.muster.entities.foundation.observation.TurnObserver;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;

@@ -2,12 +2,12 @@ package dev.muster.suites.flood;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
 import dev.muster.membership.NodeLease;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
 import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;

@@ -1,12 +1,12 @@
 package dev.muster.suites.flood;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.process.RemoteCall;

@@ -1,8 +1,8 @@
 package dev.muster.runtime.admin;
 
+import dev.muster.entities.foundation.subscription.Subscriptions;
+import dev.muster.entities.foundation.subscription.Subscriptions.FeedInfo;
 import dev.muster.runtime.health.SubscriptionCounts;
-import dev.muster.sharding.foundation.subscription.Subscriptions;
-import dev.muster.sharding.foundation.subscription.Subscriptions.FeedInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,8 @@
 package dev.muster.runtime.admin;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.muster.entityapi.spi.ApiAccess;
+import dev.muster.entityapi.spi.RepairPreview;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.web.WebRequest;
@@ -13,10 +15,8 @@ import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowDetails;
 import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.bridge.OutsideCalls;
 import dev.muster.sharding.bridge.StoredWorkflow;
-import dev.muster.sharding.spi.RepairPreview;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -155,7 +155,7 @@ final class WorkflowEndpoints {
     private @Nullable RepairPreview previewRepairs(EntityType<?> type, String id) {
         try {
             return ask(type, id, (Request<AnyWorkflow, RepairPreview>)
-                    EntityTypeAccess.get().createRepairPreview());
+                    ApiAccess.get().createRepairPreview());
         } catch (EntityException noReply) {
             return null;
         }

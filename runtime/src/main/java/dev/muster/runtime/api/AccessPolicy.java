@@ -1,10 +1,10 @@
 package dev.muster.runtime.api;
 
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.membership.address.HostName;
 import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.foundation.json.ProblemType;
 import java.net.InetAddress;
 import java.util.Objects;
 import java.util.Optional;

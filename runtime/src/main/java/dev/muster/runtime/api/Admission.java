@@ -1,7 +1,7 @@
 package dev.muster.runtime.api;
 
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.sharding.foundation.json.ProblemType;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

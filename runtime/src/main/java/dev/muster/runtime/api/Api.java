@@ -1,5 +1,8 @@
 package dev.muster.runtime.api;
 
+import dev.muster.entityapi.client.RequestJson;
+import dev.muster.entityapi.spi.RejectionCodes;
+import dev.muster.entityapi.spi.WorkflowRuntime;
 import dev.muster.runtime.web.HttpProblem;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -7,9 +10,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.bridge.RequestJson;
-import dev.muster.sharding.spi.RejectionCodes;
-import dev.muster.sharding.spi.WorkflowRuntime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;

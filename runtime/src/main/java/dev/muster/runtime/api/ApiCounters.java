@@ -1,6 +1,6 @@
 package dev.muster.runtime.api;
 
-import dev.muster.sharding.foundation.json.ProblemType;
+import dev.muster.entityapi.json.ProblemType;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package dev.muster.runtime.api;
 
 import com.typesafe.config.Config;
+import dev.muster.entityapi.client.RequestJson;
 import dev.muster.membership.address.HostName;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.ExposedRequests;
-import dev.muster.sharding.bridge.RequestJson;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,9 @@
 package dev.muster.runtime.api;
 
+import dev.muster.entities.foundation.observation.Tracer;
+import dev.muster.entityapi.client.RequestJson;
+import dev.muster.entityapi.json.JsonCost;
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.http.IdempotencyHeaders;
@@ -13,10 +17,6 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.bridge.ExposedRequests;
 import dev.muster.sharding.bridge.OutsideCalls;
-import dev.muster.sharding.bridge.RequestJson;
-import dev.muster.sharding.foundation.json.JsonCost;
-import dev.muster.sharding.foundation.json.ProblemType;
-import dev.muster.sharding.foundation.observation.Tracer;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,5 +1,6 @@
 package dev.muster.runtime.api;
 
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.http.HttpServer;
 import dev.muster.runtime.http.HttpService;
@@ -13,7 +14,6 @@ import dev.muster.runtime.http.ServerSettings;
 import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.runtime.web.EventWriters;
 import dev.muster.runtime.web.ServerSentEvents;
-import dev.muster.sharding.foundation.json.ProblemType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;

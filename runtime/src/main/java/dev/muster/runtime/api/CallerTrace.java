@@ -1,7 +1,7 @@
 package dev.muster.runtime.api;
 
-import dev.muster.sharding.foundation.observation.Observers;
-import dev.muster.sharding.foundation.observation.Tracer;
+import dev.muster.entities.foundation.observation.Observers;
+import dev.muster.entities.foundation.observation.Tracer;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;

@@ -2,9 +2,9 @@ package dev.muster.runtime.api;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.muster.sharding.foundation.json.JsonCodec;
-import dev.muster.sharding.foundation.schema.ValueShape;
-import dev.muster.sharding.foundation.schema.ValueShape.Scalar;
+import dev.muster.entityapi.json.JsonCodec;
+import dev.muster.entityapi.schema.ValueShape;
+import dev.muster.entityapi.schema.ValueShape.Scalar;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;

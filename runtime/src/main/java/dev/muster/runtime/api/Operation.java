@@ -1,15 +1,15 @@
 package dev.muster.runtime.api;
 
+import dev.muster.entityapi.client.RequestJson;
+import dev.muster.entityapi.json.FailureProblem;
+import dev.muster.entityapi.schema.ValueShape;
+import dev.muster.entityapi.spi.WorkflowRuntime;
 import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.web.EventEncoding;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.bridge.RequestJson;
-import dev.muster.sharding.foundation.json.FailureProblem;
-import dev.muster.sharding.foundation.schema.ValueShape;
-import dev.muster.sharding.spi.WorkflowRuntime;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;

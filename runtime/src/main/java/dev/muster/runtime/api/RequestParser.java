@@ -1,9 +1,9 @@
 package dev.muster.runtime.api;
 
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.sharding.bridge.OutsideCalls;
-import dev.muster.sharding.foundation.json.ProblemType;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;

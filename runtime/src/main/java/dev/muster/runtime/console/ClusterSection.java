@@ -1,5 +1,6 @@
 package dev.muster.runtime.console;
 
+import dev.muster.entities.foundation.observation.AskLatencies;
 import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.downing.Decision;
 import dev.muster.persistence.health.JournalMetrics;
@@ -9,7 +10,6 @@ import dev.muster.runtime.feature.NodeServices;
 import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.overload.OverloadCounts;
 import dev.muster.sharding.ShardingCounters;
-import dev.muster.sharding.foundation.observation.AskLatencies;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;

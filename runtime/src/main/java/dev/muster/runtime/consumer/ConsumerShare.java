@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.entities.foundation.threads.Drainable;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.threads.ApplicationFailures;
@@ -12,7 +13,6 @@ import dev.muster.sharding.Effect;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.foundation.threads.Drainable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

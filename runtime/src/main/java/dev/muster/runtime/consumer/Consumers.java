@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.admin.AdminJson;
 import dev.muster.runtime.admin.AdminReports;
@@ -12,7 +13,6 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.bridge.Forwarder;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

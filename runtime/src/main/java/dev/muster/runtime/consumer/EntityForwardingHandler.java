@@ -1,5 +1,6 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.sharding.AskTimeout;
@@ -13,7 +14,6 @@ import dev.muster.sharding.bridge.Forwarder;
 import dev.muster.sharding.bridge.Forwarder.Forward;
 import dev.muster.sharding.bridge.Forwarder.Position;
 import dev.muster.sharding.bridge.Forwarder.Reached;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,5 +1,7 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entityapi.protocol.DeletionHold;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.membership.risk.Risk;
@@ -22,8 +24,6 @@ import dev.muster.sharding.Sharding;
 import dev.muster.sharding.bridge.ConsumedTypes;
 import dev.muster.sharding.bridge.OverdueMessages;
 import dev.muster.sharding.bridge.StoredSizes;
-import dev.muster.sharding.foundation.protocol.DeletionHold;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

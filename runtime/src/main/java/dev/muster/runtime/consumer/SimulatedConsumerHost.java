@@ -1,5 +1,7 @@
 package dev.muster.runtime.consumer;
 
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entityapi.protocol.DeletionHold;
 import dev.muster.membership.risk.Risk;
 import dev.muster.persistence.EntityEvent;
 import dev.muster.persistence.EventOffset;
@@ -7,8 +9,6 @@ import dev.muster.persistence.reading.ConsumerLog;
 import dev.muster.persistence.reading.StoreReader.EventPage;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.foundation.protocol.DeletionHold;
-import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.testkit.simulation.SimulatedEventLog;
 import dev.muster.sharding.testkit.simulation.SimulatedEventLog.Element;
 import dev.muster.sharding.testkit.simulation.SimulatedEventLog.Selection;

@@ -2,8 +2,8 @@ package dev.muster.runtime.consumer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.muster.entityapi.protocol.DeletionHold;
 import dev.muster.runtime.consumer.ShareInspector.Finding;
-import dev.muster.sharding.foundation.protocol.DeletionHold;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

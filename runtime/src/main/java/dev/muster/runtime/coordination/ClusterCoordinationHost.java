@@ -1,5 +1,6 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.threads.NodeThreads;
@@ -7,7 +8,6 @@ import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Sharding;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

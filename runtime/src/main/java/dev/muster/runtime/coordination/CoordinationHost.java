@@ -1,8 +1,8 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.entities.foundation.threads.StoreOutage;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.threads.ApplicationFailures;
-import dev.muster.sharding.foundation.threads.StoreOutage;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;

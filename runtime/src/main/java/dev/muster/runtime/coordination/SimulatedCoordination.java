@@ -1,9 +1,9 @@
 package dev.muster.runtime.coordination;
 
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;

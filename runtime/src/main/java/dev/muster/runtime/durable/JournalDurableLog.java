@@ -1,10 +1,10 @@
 package dev.muster.runtime.durable;
 
 import dev.muster.crdt.durable.DurableLog;
+import dev.muster.entities.journal.JournalSession;
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.sharding.core.journal.JournalSession;
-import dev.muster.sharding.core.journal.SystemStore;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;

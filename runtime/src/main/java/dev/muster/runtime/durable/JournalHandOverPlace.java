@@ -1,10 +1,10 @@
 package dev.muster.runtime.durable;
 
 import dev.muster.crdt.handover.HandOverPlace;
+import dev.muster.entities.journal.JournalSession;
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.bridge.startup.StoreView;
-import dev.muster.sharding.core.journal.JournalSession;
-import dev.muster.sharding.core.journal.SystemStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.muster.runtime.health;
 
+import dev.muster.entities.foundation.subscription.Subscriptions;
 import dev.muster.sharding.Update.GapReason;
-import dev.muster.sharding.foundation.subscription.Subscriptions;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;

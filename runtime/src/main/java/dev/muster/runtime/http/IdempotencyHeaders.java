@@ -1,7 +1,7 @@
 package dev.muster.runtime.http;
 
+import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.sharding.bridge.OutsideCalls;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,6 +2,7 @@ package dev.muster.runtime.kit;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import dev.muster.entities.foundation.request.SuspendedSenders;
 import dev.muster.runtime.ReadyNode;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.ViewQuery;
@@ -17,7 +18,6 @@ import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.bridge.startup.StoreChecks;
-import dev.muster.sharding.foundation.request.SuspendedSenders;
 import dev.muster.sharding.testkit.simulation.CurrentSimulation;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;

@@ -1,12 +1,12 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.entities.foundation.subscription.PositionedFeed;
 import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.LivePublisher;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.foundation.subscription.PositionedFeed;
 import java.util.Objects;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;

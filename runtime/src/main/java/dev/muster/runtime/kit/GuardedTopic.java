@@ -1,7 +1,7 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.entities.foundation.subscription.TopicEntity;
 import dev.muster.sharding.Topic;
-import dev.muster.sharding.foundation.subscription.TopicEntity;
 import java.util.concurrent.CompletionStage;
 
 /** The topic that a test gets from the kit, with the checks of a {@link GuardedRef}. */

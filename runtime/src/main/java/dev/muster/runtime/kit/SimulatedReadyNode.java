@@ -1,13 +1,13 @@
 package dev.muster.runtime.kit;
 
 import dev.muster.crdt.ReplicatedData;
+import dev.muster.entities.foundation.subscription.EntityTopic;
+import dev.muster.entities.foundation.subscription.TopicEntity;
 import dev.muster.runtime.ReadyNode;
 import dev.muster.runtime.coordination.Locks;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Topic;
-import dev.muster.sharding.foundation.subscription.EntityTopic;
-import dev.muster.sharding.foundation.subscription.TopicEntity;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 
 record SimulatedReadyNode(SimulatedNode node) implements ReadyNode {

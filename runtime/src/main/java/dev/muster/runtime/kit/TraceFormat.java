@@ -1,8 +1,8 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.entities.foundation.subscription.TopicEntity;
 import dev.muster.membership.log.LogSanitizer;
 import dev.muster.membership.wire.Unicode;
-import dev.muster.sharding.foundation.subscription.TopicEntity;
 import dev.muster.sharding.testkit.simulation.Trace;
 import java.util.BitSet;
 import java.util.LinkedHashMap;

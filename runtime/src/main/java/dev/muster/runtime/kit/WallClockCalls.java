@@ -1,10 +1,10 @@
 package dev.muster.runtime.kit;
 
+import dev.muster.entityapi.classfile.ConstantPool;
 import dev.muster.membership.log.MutedThreads;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.classfile.ConstantPool;
 import dev.muster.sharding.testkit.simulation.Trace;
 import java.io.IOException;
 import java.util.SortedSet;

@@ -1,7 +1,7 @@
 package dev.muster.runtime.memory;
 
 import com.typesafe.config.ConfigFactory;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryBudget;
 import java.util.Map;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ClassicActorSystemProvider;

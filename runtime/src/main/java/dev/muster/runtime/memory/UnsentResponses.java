@@ -1,8 +1,8 @@
 package dev.muster.runtime.memory;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

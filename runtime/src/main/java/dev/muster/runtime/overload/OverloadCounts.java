@@ -1,8 +1,8 @@
 package dev.muster.runtime.overload;
 
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
+import dev.muster.entityapi.protocol.ShardingStats;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;

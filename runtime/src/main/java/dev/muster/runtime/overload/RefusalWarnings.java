@@ -1,10 +1,10 @@
 package dev.muster.runtime.overload;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;

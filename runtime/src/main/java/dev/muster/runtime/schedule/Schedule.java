@@ -1,10 +1,10 @@
 package dev.muster.runtime.schedule;
 
+import dev.muster.entities.delivery.Recurrence;
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.core.delivery.Recurrence;
-import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;

@@ -1,11 +1,11 @@
 package dev.muster.runtime.schedule;
 
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.membership.log.MdcSnapshots;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.runtime.schedule.ScheduleEntity.Advance;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.bridge.RateLimitSetup;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;

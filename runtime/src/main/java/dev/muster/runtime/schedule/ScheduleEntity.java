@@ -1,5 +1,12 @@
 package dev.muster.runtime.schedule;
 
+import dev.muster.entities.behavior.OutboxController;
+import dev.muster.entities.delivery.Recurrence;
+import dev.muster.entities.foundation.request.OutsideTarget;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.spi.WorkflowStart;
 import dev.muster.runtime.schedule.Schedule.Job;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
@@ -13,13 +20,6 @@ import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
 import dev.muster.sharding.bridge.OutsideCalls;
-import dev.muster.sharding.core.behavior.OutboxController;
-import dev.muster.sharding.core.delivery.Recurrence;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.OutsideTarget;
-import dev.muster.sharding.spi.WorkflowStart;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;

@@ -1,6 +1,13 @@
 package dev.muster.runtime.schedule;
 
 import com.typesafe.config.Config;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.SuspendedSenders;
+import dev.muster.entities.foundation.request.WatchKey;
+import dev.muster.entities.foundation.subscription.PollTarget;
+import dev.muster.entities.foundation.subscription.TopicEntity;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entityapi.spi.WorkflowStart;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.feature.NodeFeature;
@@ -13,13 +20,6 @@ import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.cluster.release.ApplicationStart;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.SuspendedSenders;
-import dev.muster.sharding.foundation.request.WatchKey;
-import dev.muster.sharding.foundation.subscription.PollTarget;
-import dev.muster.sharding.foundation.subscription.TopicEntity;
-import dev.muster.sharding.foundation.threads.Platform;
-import dev.muster.sharding.spi.WorkflowStart;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
 import java.util.List;
@@ -92,7 +92,7 @@ public final class ScheduleFeature implements NodeFeature, SuspendedSenders {
             }
             try {
                 if (fixed != null) {
-                    EntityTypeAccess.get().protocolOf(protocol, typeName).encodeRequest(fixed.request());
+                    EntityTypeAccess.protocolOf(protocol, typeName).encodeRequest(fixed.request());
                 }
             } catch (UnserializableMessage e) {
                 throw new StartFailure(subject + " cannot send its request: " + e.getMessage(), e);

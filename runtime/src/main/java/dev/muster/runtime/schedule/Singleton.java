@@ -1,7 +1,7 @@
 package dev.muster.runtime.schedule;
 
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.sharding.Entity;
-import dev.muster.sharding.foundation.request.EntityName;
 import java.util.Objects;
 
 /** An entity that is kept active. */

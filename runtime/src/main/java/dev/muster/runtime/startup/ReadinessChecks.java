@@ -1,5 +1,6 @@
 package dev.muster.runtime.startup;
 
+import dev.muster.entities.foundation.threads.EntityThreads;
 import dev.muster.membership.Member;
 import dev.muster.membership.Membership;
 import dev.muster.membership.threads.NodeThreads;
@@ -10,7 +11,6 @@ import dev.muster.runtime.health.Readiness;
 import dev.muster.runtime.shutdown.NodeShutdown;
 import dev.muster.runtime.store.NodeStore;
 import dev.muster.sharding.cluster.placement.StoreAccess;
-import dev.muster.sharding.foundation.threads.EntityThreads;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

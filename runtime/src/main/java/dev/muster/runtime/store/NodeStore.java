@@ -1,6 +1,9 @@
 package dev.muster.runtime.store;
 
 import com.typesafe.config.Config;
+import dev.muster.entities.journal.StoreLimits;
+import dev.muster.entities.journal.StoreSetup;
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.persistence.postgresql.PostgresqlSetup;
 import dev.muster.persistence.provider.CassandraProvider;
 import dev.muster.persistence.provider.CheckedStore;
@@ -11,9 +14,6 @@ import dev.muster.persistence.provider.StoreProvider;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.settings.NodeSettings;
-import dev.muster.sharding.core.journal.StoreLimits;
-import dev.muster.sharding.core.journal.StoreSetup;
-import dev.muster.sharding.core.journal.SystemStore;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,6 +1,7 @@
 package dev.muster.runtime.usage;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.muster.entities.foundation.memory.EntityMemory;
 import dev.muster.runtime.admin.AdminJson;
 import dev.muster.runtime.admin.MemberQueryClient;
 import dev.muster.runtime.admin.MemberQueryClient.QueryResult;
@@ -10,7 +11,6 @@ import dev.muster.runtime.feature.NodeHooks;
 import dev.muster.runtime.feature.NodeServices;
 import dev.muster.sharding.bridge.MemoryUsage;
 import dev.muster.sharding.bridge.WorkProfile;
-import dev.muster.sharding.foundation.memory.EntityMemory;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,7 +1,7 @@
 package dev.muster.runtime.view;
 
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;

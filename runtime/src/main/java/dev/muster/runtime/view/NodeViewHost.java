@@ -1,5 +1,8 @@
 package dev.muster.runtime.view;
 
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.foundation.threads.SubscriberThreads;
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
@@ -11,9 +14,6 @@ import dev.muster.persistence.view.ChangeLog;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.sharding.bridge.CommittedStates;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
-import dev.muster.sharding.foundation.threads.Platform;
-import dev.muster.sharding.foundation.threads.SubscriberThreads;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -3,12 +3,12 @@ package dev.muster.runtime.view;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.persistence.reading.StoreReader.IdPage;
 import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.view.ChangeLog;
 import dev.muster.persistence.view.ViewStore;
 import dev.muster.sharding.bridge.CommittedStates;
-import dev.muster.sharding.foundation.threads.Platform;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedReads;
 import java.net.URLDecoder;

@@ -1,10 +1,10 @@
 package dev.muster.runtime.web;
 
+import dev.muster.entities.foundation.threads.AdaptivePool;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.ScheduledTask;
 import dev.muster.runtime.http.Quota;
-import dev.muster.sharding.foundation.threads.AdaptivePool;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

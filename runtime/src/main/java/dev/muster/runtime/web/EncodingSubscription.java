@@ -1,8 +1,8 @@
 package dev.muster.runtime.web;
 
+import dev.muster.entities.foundation.subscription.SubscriptionFailures;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.foundation.subscription.SubscriptionFailures;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;

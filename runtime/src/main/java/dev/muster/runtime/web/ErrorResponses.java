@@ -2,6 +2,8 @@ package dev.muster.runtime.web;
 
 import dev.muster.crdt.NotCaughtUp;
 import dev.muster.crdt.RightsNotReceived;
+import dev.muster.entities.foundation.request.UnkeyedAsk;
+import dev.muster.entityapi.json.FailureProblem;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.membership.wire.Unicode;
@@ -9,8 +11,6 @@ import dev.muster.runtime.InvalidPageToken;
 import dev.muster.runtime.ViewUnavailable;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
-import dev.muster.sharding.foundation.json.FailureProblem;
-import dev.muster.sharding.foundation.request.UnkeyedAsk;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;

@@ -1,10 +1,10 @@
 package dev.muster.runtime.web;
 
+import dev.muster.entities.foundation.threads.AdaptivePool;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.http.EventSink;
 import dev.muster.runtime.http.Responder;
 import dev.muster.runtime.memory.HttpMemory;
-import dev.muster.sharding.foundation.threads.AdaptivePool;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

@@ -1,13 +1,13 @@
 package dev.muster.runtime.web;
 
+import dev.muster.entities.foundation.request.UnkeyedAsk;
+import dev.muster.entityapi.json.FailureProblem;
 import dev.muster.runtime.http.IdempotencyHeaders;
 import dev.muster.runtime.http.RequestHead;
 import dev.muster.runtime.http.Responder;
 import dev.muster.runtime.http.Response;
 import dev.muster.runtime.http.Utf8;
 import dev.muster.runtime.memory.RequestBodies;
-import dev.muster.sharding.foundation.json.FailureProblem;
-import dev.muster.sharding.foundation.request.UnkeyedAsk;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package dev.muster.runtime.web;
 
+import dev.muster.entities.foundation.threads.AdaptivePool;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.http.HttpService;
 import dev.muster.runtime.http.Refusal;
@@ -7,7 +8,6 @@ import dev.muster.runtime.http.RequestHead;
 import dev.muster.runtime.http.Responder;
 import dev.muster.runtime.http.Response;
 import dev.muster.runtime.memory.RequestBodies;
-import dev.muster.sharding.foundation.threads.AdaptivePool;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -2,13 +2,13 @@ package dev.muster.runtime.web;
 
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.Replicated;
+import dev.muster.entities.foundation.subscription.NamedPublisher;
+import dev.muster.entities.foundation.subscription.PositionedFeed;
 import dev.muster.membership.marker.Internal;
 import dev.muster.sharding.Feed;
 import dev.muster.sharding.FeedPosition;
 import dev.muster.sharding.Topic;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.foundation.subscription.NamedPublisher;
-import dev.muster.sharding.foundation.subscription.PositionedFeed;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

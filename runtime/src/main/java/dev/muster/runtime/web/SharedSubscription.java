@@ -1,8 +1,8 @@
 package dev.muster.runtime.web;
 
 import dev.muster.crdt.Presence;
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
@@ -26,7 +27,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.json.ProblemType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.FailureReason;
@@ -17,7 +18,6 @@ import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.WriteFailed;
-import dev.muster.sharding.foundation.json.ProblemType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,9 +3,9 @@ package dev.muster.runtime.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entityapi.client.RequestJson;
 import dev.muster.runtime.api.ShopApi.Till;
 import dev.muster.sharding.EntityFailed;
-import dev.muster.sharding.bridge.RequestJson;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.runtime.CapturedLog;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -65,7 +65,7 @@ class ConsumersTest {
 
     @Test
     void a_rejected_message_is_logged_and_the_consumer_continues() {
-        try (CapturedLog log = new CapturedLog("dev.muster.sharding.core.outbox.MessageRelay", Level.WARN);
+        try (CapturedLog log = new CapturedLog("dev.muster.entities.outbox.MessageRelay", Level.WARN);
                 Node node = start(bills())) {
             add(node, "o1", -1);
             add(node, "o1", 2);

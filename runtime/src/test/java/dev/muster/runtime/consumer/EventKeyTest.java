@@ -2,8 +2,8 @@ package dev.muster.runtime.consumer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.persistence.EntityEvent;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

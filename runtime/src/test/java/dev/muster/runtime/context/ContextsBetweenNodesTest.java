@@ -3,6 +3,7 @@ package dev.muster.runtime.context;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.live.Recorder;
 import dev.muster.sharding.DurableEntity;
@@ -10,7 +11,6 @@ import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

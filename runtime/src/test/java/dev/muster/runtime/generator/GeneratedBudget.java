@@ -1,13 +1,13 @@
 package dev.muster.runtime.generator;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
+import dev.muster.entities.foundation.request.AskRegistry;
+import dev.muster.entities.reference.EntityGateway;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.RequestOutcome;
-import dev.muster.sharding.cluster.reference.EntityGateway;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
-import dev.muster.sharding.foundation.request.AskRegistry;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;

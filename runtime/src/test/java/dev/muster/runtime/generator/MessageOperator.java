@@ -1,8 +1,8 @@
 package dev.muster.runtime.generator;
 
-import dev.muster.sharding.core.entity.OverdueItem;
-import dev.muster.sharding.core.outbox.RepairCommand;
-import dev.muster.sharding.foundation.request.EntityName;
+import dev.muster.entities.entity.OverdueItem;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.outbox.RepairCommand;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import java.time.Duration;
 import java.util.Comparator;

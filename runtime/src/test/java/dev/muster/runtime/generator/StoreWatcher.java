@@ -1,16 +1,16 @@
 package dev.muster.runtime.generator;
 
+import dev.muster.entities.delivery.DeliveryEntry;
+import dev.muster.entities.storage.StoredDeliveryState;
+import dev.muster.entities.storage.StoredEvent;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entities.storage.TypeStorage;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.runtime.generator.Interpreter.Ledger;
 import dev.muster.runtime.generator.Interpreter.Mark;
-import dev.muster.sharding.core.delivery.DeliveryEntry;
-import dev.muster.sharding.core.storage.StoredDeliveryState;
-import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.core.storage.TypeStorage;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.testkit.simulation.StoredData;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.workflows.saga.WorkflowState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.muster.runtime.generator;
 
 import dev.muster.runtime.generator.Flow.Plan;
-import dev.muster.sharding.workflow.saga.SagaPhase;
-import dev.muster.sharding.workflow.saga.SagaProgress;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.workflows.saga.SagaPhase;
+import dev.muster.workflows.saga.SagaProgress;
+import dev.muster.workflows.saga.WorkflowState;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

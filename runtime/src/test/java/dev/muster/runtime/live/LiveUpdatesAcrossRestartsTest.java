@@ -4,6 +4,8 @@ import static dev.muster.runtime.live.LiveUpdatesOnTwoNodesTest.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entities.foundation.request.AskRegistry;
+import dev.muster.entities.foundation.subscription.Subscriptions;
 import dev.muster.postgresql.PostgresqlServer;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
@@ -15,8 +17,6 @@ import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Update;
 import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.foundation.request.AskRegistry;
-import dev.muster.sharding.foundation.subscription.Subscriptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

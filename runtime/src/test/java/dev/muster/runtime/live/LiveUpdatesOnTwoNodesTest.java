@@ -3,6 +3,7 @@ package dev.muster.runtime.live;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entities.foundation.subscription.Subscriptions;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Effect;
@@ -22,7 +23,6 @@ import dev.muster.sharding.Update.GapReason;
 import dev.muster.sharding.Waiting;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.foundation.subscription.Subscriptions;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.time.Duration;

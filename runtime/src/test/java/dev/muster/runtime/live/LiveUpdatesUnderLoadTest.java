@@ -3,14 +3,14 @@ package dev.muster.runtime.live;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.muster.runtime.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryBudget;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

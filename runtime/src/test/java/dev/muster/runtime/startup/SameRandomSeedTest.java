@@ -2,9 +2,9 @@ package dev.muster.runtime.startup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.startup.Shop.Till;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.EntityRef;
@@ -11,7 +12,6 @@ import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.entities.journal.JournalSession;
+import dev.muster.entities.journal.SystemStore;
+import dev.muster.entities.journal.UnloadableSnapshot;
 import dev.muster.runtime.settings.NodeSettings;
-import dev.muster.sharding.core.journal.JournalSession;
-import dev.muster.sharding.core.journal.SystemStore;
-import dev.muster.sharding.core.journal.UnloadableSnapshot;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entities.journal.StoreLimits;
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.Store;
 import dev.muster.persistence.command.StoreCommandResult;
@@ -14,8 +16,6 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.PlacementKey;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.core.journal.StoreLimits;
-import dev.muster.sharding.core.journal.SystemStore;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;

@@ -3,10 +3,10 @@ package dev.muster.runtime.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.persistence.command.StoreCommandResult;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.bridge.startup.ShardCountChange;
-import dev.muster.sharding.core.journal.SystemStore;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

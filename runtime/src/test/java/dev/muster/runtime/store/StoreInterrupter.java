@@ -1,10 +1,10 @@
 package dev.muster.runtime.store;
 
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.Snapshot;
 import dev.muster.membership.store.Store;
 import dev.muster.runtime.Node;
-import dev.muster.sharding.core.journal.SystemStore;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Proxy;

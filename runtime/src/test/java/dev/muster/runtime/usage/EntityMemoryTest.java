@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entities.foundation.memory.EntityMemory;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Entity;
@@ -11,7 +12,6 @@ import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.bridge.MemoryUsage;
 import dev.muster.sharding.bridge.WorkProfile;
-import dev.muster.sharding.foundation.memory.EntityMemory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.muster.runtime.view;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.foundation.threads.Platform;
+import dev.muster.entities.foundation.threads.Platform;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Comparator;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.muster.entities.foundation.subscription.SubscriptionFailures;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.AskTimeout;
@@ -15,7 +16,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Waiting;
-import dev.muster.sharding.foundation.subscription.SubscriptionFailures;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

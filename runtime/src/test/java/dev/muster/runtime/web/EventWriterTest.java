@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.http.EventSink;
 import dev.muster.runtime.memory.HttpMemory;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
 import java.io.StringWriter;
 import java.time.Duration;
 import java.util.List;

@@ -3,9 +3,9 @@ package dev.muster.runtime.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
 import dev.muster.runtime.memory.HttpMemory;
 import dev.muster.runtime.memory.RequestBodies;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entities.foundation.subscription.Subscriptions;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.live.Tally;
 import dev.muster.sharding.Topic;
-import dev.muster.sharding.foundation.subscription.Subscriptions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

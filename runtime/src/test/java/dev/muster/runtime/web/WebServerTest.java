@@ -3,11 +3,11 @@ package dev.muster.runtime.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
 import dev.muster.runtime.http.NodeSockets;
 import dev.muster.runtime.http.ServerSettings;
 import dev.muster.runtime.http.SocketPolicy;
 import dev.muster.runtime.memory.HttpMemory;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

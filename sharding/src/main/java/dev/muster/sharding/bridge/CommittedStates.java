@@ -1,20 +1,20 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entities.foundation.memory.HeapWalk;
+import dev.muster.entities.foundation.memory.SharedObjects;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.storage.EntityGenerations;
+import dev.muster.entities.storage.PatchedState;
+import dev.muster.entities.storage.StateRebuilder;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entities.storage.TypeStorage;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.core.storage.EntityGenerations;
-import dev.muster.sharding.core.storage.PatchedState;
-import dev.muster.sharding.core.storage.StateRebuilder;
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.core.storage.TypeStorage;
-import dev.muster.sharding.foundation.memory.HeapWalk;
-import dev.muster.sharding.foundation.memory.SharedObjects;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.workflow.WorkflowStatuses;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.workflows.runner.WorkflowStatuses;
+import dev.muster.workflows.saga.WorkflowState;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -85,7 +85,7 @@ public final class CommittedStates {
 
     /** Describes the parts of a release that can give the same stored data another state or status. */
     public static String describeInterpretation(ProtocolTable table, String typeName) {
-        TypeProtocol protocol = EntityTypeAccess.get().protocolOf(table, typeName);
+        TypeProtocol protocol = EntityTypeAccess.protocolOf(table, typeName);
         String logic = protocol.isEventSourced()
                 ? "apply " + protocol.snapshotSchema().applyVersion()
                 : "steps " + protocol.steps().stream().sorted().toList();
@@ -228,6 +228,6 @@ public final class CommittedStates {
 
     /** Returns whether a type has {@code checkRequests}, which does not run when its states are read this way. */
     public static boolean checksRequests(EntityType<?> type) {
-        return EntityTypeAccess.get().newBehavior(type).handlers().requestCheck() != null;
+        return EntityTypeAccess.newBehavior(type).handlers().requestCheck() != null;
     }
 }

@@ -1,8 +1,8 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.foundation.protocol.DeletionHold;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entityapi.protocol.DeletionHold;
+import dev.muster.entityapi.protocol.ProtocolRegistry;
 import java.time.Duration;
 import java.util.Objects;
 import org.apache.pekko.actor.ClassicActorSystemProvider;

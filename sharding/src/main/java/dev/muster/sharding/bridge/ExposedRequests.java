@@ -1,12 +1,13 @@
 package dev.muster.sharding.bridge;
 
 import com.typesafe.config.Config;
+import dev.muster.entities.entity.DeclaredQueries;
+import dev.muster.entityapi.client.RequestJson;
+import dev.muster.entityapi.codec.WireNames;
+import dev.muster.entityapi.protocol.MessageLimit;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.core.entity.DeclaredQueries;
-import dev.muster.sharding.foundation.codec.WireNames;
-import dev.muster.sharding.foundation.protocol.MessageLimit;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.List;
 import java.util.Set;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -55,7 +56,7 @@ public final class ExposedRequests {
     private static TypeProtocol registeredProtocol(ProtocolTable table, Class<?> entityClass) {
         TypeProtocol protocol;
         try {
-            protocol = EntityTypeAccess.get().protocolOf(table, WireNames.nameOf(entityClass));
+            protocol = EntityTypeAccess.protocolOf(table, WireNames.nameOf(entityClass));
         } catch (IllegalArgumentException unknown) {
             throw new IllegalArgumentException(
                     entityClass.getName() + " is not registered with this node; register it with entity(...)", unknown);

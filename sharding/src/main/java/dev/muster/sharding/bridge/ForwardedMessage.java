@@ -1,19 +1,19 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.entities.behavior.OutboxTarget;
+import dev.muster.entities.foundation.request.ContextText;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.codec.WireNames;
+import dev.muster.entityapi.protocol.CodecRoundTrip;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.core.behavior.OutboxTarget;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.WireNames;
-import dev.muster.sharding.foundation.protocol.CodecRoundTrip;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.ContextText;
-import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 

@@ -1,10 +1,10 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.entities.behavior.MessageForwarder;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.core.behavior.MessageForwarder;
 import java.util.List;
 
 /**

@@ -1,10 +1,10 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.core.entity.Activation;
-import dev.muster.sharding.core.entity.LocalEntities;
-import dev.muster.sharding.core.shard.OverdueWork;
-import dev.muster.sharding.core.shard.ShardHost;
-import dev.muster.sharding.foundation.memory.EntityMemory;
+import dev.muster.entities.entity.Activation;
+import dev.muster.entities.entity.LocalEntities;
+import dev.muster.entities.foundation.memory.EntityMemory;
+import dev.muster.entities.shard.OverdueWork;
+import dev.muster.entities.shard.ShardHost;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;

@@ -1,5 +1,11 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.entities.foundation.observation.Tracer;
+import dev.muster.entities.foundation.request.IdempotencyKey;
+import dev.muster.entities.foundation.request.ObservedReply;
+import dev.muster.entities.foundation.request.OutsideTarget;
+import dev.muster.entities.foundation.request.RequestFingerprint;
+import dev.muster.entityapi.client.RequestJson;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -7,11 +13,6 @@ import dev.muster.sharding.OnceRef;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.observation.Tracer;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.ObservedReply;
-import dev.muster.sharding.foundation.request.OutsideTarget;
-import dev.muster.sharding.foundation.request.RequestFingerprint;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;

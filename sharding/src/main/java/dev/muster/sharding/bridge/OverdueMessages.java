@@ -1,12 +1,12 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.core.entity.OverdueItem;
-import dev.muster.sharding.core.outbox.RepairCommand.Action;
-import dev.muster.sharding.core.outbox.RepairCommand.Status;
-import dev.muster.sharding.core.shard.OverdueWork;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.FailureCodec;
-import dev.muster.sharding.foundation.threads.Platform;
+import dev.muster.entities.entity.OverdueItem;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.FailureCodec;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.outbox.RepairCommand.Action;
+import dev.muster.entities.outbox.RepairCommand.Status;
+import dev.muster.entities.shard.OverdueWork;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,5 +1,9 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.entities.behavior.OutboxTarget;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entityapi.spi.ApiAccess;
+import dev.muster.entityapi.spi.WorkflowOrigin;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.EntitySettings;
@@ -8,13 +12,10 @@ import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.core.behavior.OutboxTarget;
-import dev.muster.sharding.foundation.threads.Platform;
-import dev.muster.sharding.limit.RateLimitStats;
-import dev.muster.sharding.limit.RateLimiter;
-import dev.muster.sharding.limit.RateLimits;
-import dev.muster.sharding.limit.Waiter;
-import dev.muster.sharding.spi.WorkflowOrigin;
+import dev.muster.workflows.limit.RateLimitStats;
+import dev.muster.workflows.limit.RateLimiter;
+import dev.muster.workflows.limit.RateLimits;
+import dev.muster.workflows.limit.Waiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -53,7 +54,7 @@ public final class RateLimitSetup {
         try {
             return Workflow.class.isAssignableFrom(type.type())
                             && type.factory().get() instanceof Workflow<?, ?> workflow
-                    ? List.copyOf(EntityTypeAccess.get().definitionOf(workflow).limits())
+                    ? List.copyOf(EntityTypeAccess.definitionOf(workflow).limits())
                     : List.of();
         } catch (Exception failure) { // TypeProtocols runs the constructor too, and reports its failure.
             return List.of();
@@ -83,14 +84,14 @@ public final class RateLimitSetup {
         @Override
         public void wake(Waiter waiter) {
             references.entity(type.type(), waiter.id()).tell((Request<E, ?>)
-                    EntityTypeAccess.get().createLimitWakeup(waiter.tag()));
+                    ApiAccess.get().createLimitWakeup(waiter.tag()));
         }
 
         /** The child stores its origin, which a release that is kept for a rollback may be unable to read. */
         @Override
         public void sendOrigin(String childId, WorkflowOrigin origin) {
             EntityRef<E> child = references.entity(type.type(), childId);
-            Request<E, ?> request = (Request<E, ?>) EntityTypeAccess.get().createOriginRequest(origin);
+            Request<E, ?> request = (Request<E, ?>) ApiAccess.get().createOriginRequest(origin);
             OutboxTarget target = OutboxTarget.of(child);
             if (target.isReadable(type.name(), target.encodeRequest(request))) {
                 child.tell(request);

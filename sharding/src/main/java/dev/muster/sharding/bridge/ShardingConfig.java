@@ -2,11 +2,11 @@ package dev.muster.sharding.bridge;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
+import dev.muster.entities.delivery.ReplyRetentionReader;
+import dev.muster.entities.foundation.threads.BlockingLimits;
 import dev.muster.sharding.cluster.placement.ShardBalancing;
 import dev.muster.sharding.cluster.routing.GracefulLeave;
 import dev.muster.sharding.cluster.transport.StreamTransport;
-import dev.muster.sharding.core.delivery.ReplyRetentionReader;
-import dev.muster.sharding.foundation.threads.BlockingLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.entities.entity.EntityTypeContext;
 import dev.muster.membership.threads.PerSystemExtensionId;
-import dev.muster.sharding.core.entity.EntityTypeContext;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.core.storage.StoredEvent;
+import dev.muster.entities.storage.StoredEvent;
 import java.util.Map;
 
 /** Describes journal payloads without decoding them, which runs no user code and also works for an unreadable event. */

@@ -1,7 +1,7 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.foundation.request.ContextText;
+import dev.muster.entities.foundation.request.ContextText;
+import dev.muster.entities.storage.StoredEvent;
 
 /** Measures journal payloads for the modules that cannot see their classes. */
 public final class StoredSizes {

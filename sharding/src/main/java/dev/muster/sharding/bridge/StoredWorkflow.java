@@ -2,10 +2,10 @@ package dev.muster.sharding.bridge;
 
 import dev.muster.sharding.WorkflowGraph;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.workflow.WorkflowStatuses;
-import dev.muster.sharding.workflow.saga.SagaPhase;
-import dev.muster.sharding.workflow.saga.SagaProgress;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.workflows.runner.WorkflowStatuses;
+import dev.muster.workflows.saga.SagaPhase;
+import dev.muster.workflows.saga.SagaProgress;
+import dev.muster.workflows.saga.WorkflowState;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;

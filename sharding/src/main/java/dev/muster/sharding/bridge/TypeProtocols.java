@@ -1,17 +1,18 @@
 package dev.muster.sharding.bridge;
 
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entityapi.protocol.ProcessType;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.schema.EntitySchema;
+import dev.muster.entityapi.spi.Protocols;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.cluster.release.PlanOptionality;
 import dev.muster.sharding.cluster.release.RolloutCheck;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.foundation.protocol.ProcessType;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.schema.EntitySchema;
-import dev.muster.sharding.workflow.WorkflowDefinition;
-import dev.muster.sharding.workflow.WorkflowType;
+import dev.muster.workflows.runner.WorkflowDefinition;
+import dev.muster.workflows.runner.WorkflowType;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -25,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The protocols of an application's entity types. This is the implementation of {@link ProtocolTable}. Immutable. */
-public final class TypeProtocols {
+public final class TypeProtocols implements Protocols {
     private final Map<String, TypeProtocol> types = new LinkedHashMap<>();
     private final Set<String> typesWithRetention;
 
@@ -92,7 +93,7 @@ public final class TypeProtocols {
         return protocol;
     }
 
-    /** Returns the protocol lines of all types, in sorted order. */
+    @Override
     public List<String> protocolLines() {
         return types.values().stream()
                 .flatMap(type -> type.protocolLines().stream())
@@ -100,7 +101,7 @@ public final class TypeProtocols {
                 .toList();
     }
 
-    /** Returns the lines of a protocol file. */
+    @Override
     public List<String> schemaLines() {
         return types.values().stream()
                 .flatMap(type -> Stream.concat(
@@ -113,12 +114,12 @@ public final class TypeProtocols {
                 .toList();
     }
 
-    /** Returns whether the lines of a protocol file describe no type, although this release has some. */
+    @Override
     public boolean lacksBaseline(List<String> baseline) {
         return EntitySchema.parse(baseline).isEmpty() && !types.isEmpty();
     }
 
-    /** A file without a line about retention is older than that line, and is taken to have today's setting. */
+    @Override
     public List<String> findRolloutProblems(List<String> baseline) {
         return RolloutCheck.findRolloutProblems(
                 baseline,
@@ -127,6 +128,7 @@ public final class TypeProtocols {
                         || (typesWithRetention.contains(name) && !baseline.contains(retentionLine(name, false))));
     }
 
+    @Override
     public List<String> findRollbackProblems(List<String> baseline) {
         return RolloutCheck.findRollbackProblems(
                 baseline,
@@ -142,8 +144,8 @@ public final class TypeProtocols {
         if (!Workflow.class.isAssignableFrom(type.type())) {
             return null;
         }
-        WorkflowDefinition<?> definition = EntityTypeAccess.get()
-                .definitionOf((Workflow<?, ?>) type.factory().get());
+        WorkflowDefinition<?> definition =
+                EntityTypeAccess.definitionOf((Workflow<?, ?>) type.factory().get());
         try {
             definition.validate();
         } catch (IllegalStateException invalid) {
@@ -164,7 +166,7 @@ public final class TypeProtocols {
 
     private static EntityBehavior instantiate(EntityType<?> type) {
         try {
-            return EntityTypeAccess.get().newBehavior(type);
+            return EntityTypeAccess.newBehavior(type);
         } catch (Exception failure) { // Kotlin code can throw checked exceptions without declaring them.
             throw new IllegalArgumentException(
                     "the constructor of " + type.type().getSimpleName() + " failed: " + failure.getMessage(), failure);

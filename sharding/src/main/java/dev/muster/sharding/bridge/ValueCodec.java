@@ -1,12 +1,12 @@
 package dev.muster.sharding.bridge;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.JsonEncoder;
+import dev.muster.entityapi.codec.ReleaseMismatchException;
+import dev.muster.entityapi.codec.TypeCodec;
+import dev.muster.entityapi.codec.WireCodec;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.JsonEncoder;
-import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
-import dev.muster.sharding.foundation.codec.TypeCodec;
-import dev.muster.sharding.foundation.codec.WireCodec;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.function.Function;

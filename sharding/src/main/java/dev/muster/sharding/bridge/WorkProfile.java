@@ -1,9 +1,9 @@
 package dev.muster.sharding.bridge;
 
-import dev.muster.sharding.core.entity.Activation;
-import dev.muster.sharding.core.entity.LocalEntities;
-import dev.muster.sharding.core.shard.OverdueWork;
-import dev.muster.sharding.core.shard.ShardHost;
+import dev.muster.entities.entity.Activation;
+import dev.muster.entities.entity.LocalEntities;
+import dev.muster.entities.shard.OverdueWork;
+import dev.muster.entities.shard.ShardHost;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;

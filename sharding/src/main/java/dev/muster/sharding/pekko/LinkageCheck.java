@@ -1,6 +1,6 @@
 package dev.muster.sharding.pekko;
 
-import dev.muster.sharding.classfile.ConstantPool;
+import dev.muster.entityapi.classfile.ConstantPool;
 import java.io.IOException;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;

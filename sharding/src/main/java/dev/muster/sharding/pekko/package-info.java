@@ -15,9 +15,6 @@
  *       its protocol, so that a coordinator works without a store.
  *   <li>{@link RememberEntitiesFormat} has the persistence ids and stored classes of remembered entities, so that a
  *       node can rewrite the list of shards.
- *   <li>{@link PluginStore} and {@code JournalClientActor} call persistence plugins without a persistent actor. They
- *       use {@code JournalProtocol}, {@code SnapshotProtocol}, and the methods of {@code Persistence} that find a
- *       plugin and its settings.
  *   <li>{@link Members} reads {@code upNumber}, so that placement can find the newest release.
  * </ul>
  */

@@ -1,8 +1,8 @@
 package dev.muster.sharding.testkit;
 
-import dev.muster.sharding.core.delivery.Reminders;
-import dev.muster.sharding.core.delivery.WakeupSchedule;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor;
+import dev.muster.entities.delivery.Reminders;
+import dev.muster.entities.delivery.WakeupSchedule;
+import dev.muster.entities.delivery.WakeupScheduleActor;
 import dev.muster.sharding.testkit.simulation.VirtualScheduler;
 import java.time.Duration;
 import java.time.Instant;

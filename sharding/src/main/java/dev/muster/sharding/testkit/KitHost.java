@@ -3,6 +3,22 @@ package dev.muster.sharding.testkit;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.entities.behavior.BehaviorOutput;
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.behavior.EntityEnvironment;
+import dev.muster.entities.entity.Activation;
+import dev.muster.entities.entity.OutboxSender;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.IdempotencyKey;
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.RequestFingerprint;
+import dev.muster.entities.pipe.OwnedResources;
+import dev.muster.entityapi.codec.StateStructure.Use;
+import dev.muster.entityapi.protocol.CodecRoundTrip;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.spi.KitRuntime;
+import dev.muster.entityapi.spi.SentMessage;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityFailed;
@@ -14,30 +30,15 @@ import dev.muster.sharding.EventWithContext;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.core.behavior.BehaviorOutput;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.core.entity.Activation;
-import dev.muster.sharding.core.entity.OutboxSender;
-import dev.muster.sharding.core.pipe.OwnedResources;
-import dev.muster.sharding.foundation.codec.StateStructure.Use;
-import dev.muster.sharding.foundation.protocol.CodecRoundTrip;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.RequestFingerprint;
-import dev.muster.sharding.spi.SentMessage;
 import dev.muster.sharding.testkit.simulation.FaultInjector;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedShard;
 import dev.muster.sharding.testkit.simulation.VirtualScheduler;
-import dev.muster.sharding.workflow.StuckWorkflows;
-import dev.muster.sharding.workflow.UndoneWorkflows;
-import dev.muster.sharding.workflow.WorkflowEnvironment;
+import dev.muster.workflows.runner.StuckWorkflows;
+import dev.muster.workflows.runner.UndoneWorkflows;
+import dev.muster.workflows.runner.WorkflowEnvironment;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -63,7 +64,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The cluster is never closed, because a kit is not. It has no threads, so it is garbage collected with the kit.
  * Not thread safe, but successive calls may come from different threads.
  */
-public final class KitHost<E extends Entity<E>> {
+public final class KitHost<E extends Entity<E>> implements KitRuntime<E> {
     /** The longest step in which the clock advances. The scheduler's nanosecond clock covers only 292 years. */
     static final Duration MAX_STEP = Duration.ofDays(365);
 
@@ -130,7 +131,7 @@ public final class KitHost<E extends Entity<E>> {
         cluster.runOnCurrentThread(this::activate);
     }
 
-    /** Like {@link #ask}, for a request with an idempotency key. */
+    @Override
     public List<Object> askOnce(
             String key, Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
         protocol.requireIdempotencySupport();
@@ -145,11 +146,7 @@ public final class KitHost<E extends Entity<E>> {
         return ask(request, sentKey, onComplete);
     }
 
-    /**
-     * Delivers a request from the test and returns the events that it wrote.
-     *
-     * @param onComplete receives the reply or the failure, now or later
-     */
+    @Override
     public List<Object> ask(Request<E, ?> request, BiConsumer<@Nullable Object, @Nullable EntityException> onComplete) {
         return ask(request, null, onComplete);
     }
@@ -193,18 +190,18 @@ public final class KitHost<E extends Entity<E>> {
         return scheduler.nanoTime();
     }
 
-    /** Processes queued responses and pipe results. */
+    @Override
     public void processQueuedInputs() {
         process(this::settle);
     }
 
-    /** Returns the messages that the entity has published to a topic. */
+    @Override
     public <T> List<T> published(String topic, Class<T> messageType) {
         processQueuedInputs();
         return published.decode(topic, messageType);
     }
 
-    /** Advances virtual time. If a handler fails, the clock stops at that moment. */
+    @Override
     public void advance(Duration duration) {
         Instant end = now().plus(duration);
         process(() -> {
@@ -235,7 +232,7 @@ public final class KitHost<E extends Entity<E>> {
         }
     }
 
-    /** Passivates the entity, and restarts its node at another time. */
+    @Override
     public void restartAt(Instant now) {
         cluster.runOnCurrentThread(() -> {
             findBehavior().ifPresent(this::passivate);
@@ -261,13 +258,13 @@ public final class KitHost<E extends Entity<E>> {
         }
     }
 
-    /** Replaces the stored data with events of an earlier release, and recovers the entity from them. */
+    @Override
     public void restartFromEvents(List<Object> events) {
         Runnable replacement = store.prepareEvents(events);
         cluster.runOnCurrentThread(() -> restartNode(replacement));
     }
 
-    /** Replaces the stored data with a state of an earlier release, and recovers the entity from it. */
+    @Override
     public void restartFromState(Object state) {
         Runnable replacement = store.prepareState(state);
         cluster.runOnCurrentThread(() -> restartNode(replacement));
@@ -299,22 +296,27 @@ public final class KitHost<E extends Entity<E>> {
         }
     }
 
+    @Override
     public Instant now() {
         return scheduler.now();
     }
 
+    @Override
     public String persistenceId() {
         return store.persistenceId();
     }
 
+    @Override
     public Object state() {
         return findBehavior().map(EntityBehavior::state).orElseGet(store::state);
     }
 
+    @Override
     public int erasureCount() {
         return erasureCount;
     }
 
+    @Override
     public List<EventWithContext<Object>> events() {
         return store.events();
     }

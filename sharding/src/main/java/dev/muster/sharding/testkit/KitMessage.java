@@ -1,13 +1,13 @@
 package dev.muster.sharding.testkit;
 
+import dev.muster.entityapi.protocol.CodecRoundTrip;
+import dev.muster.entityapi.spi.SentMessage;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.Sent;
 import dev.muster.sharding.Sent.Kind;
-import dev.muster.sharding.foundation.protocol.CodecRoundTrip;
-import dev.muster.sharding.spi.SentMessage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -1,15 +1,15 @@
 package dev.muster.sharding.testkit;
 
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entities.storage.StoredEvent;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entities.storage.TypeStorage;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.Snapshot;
 import dev.muster.sharding.EventWithContext;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.core.storage.TypeStorage;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.SimulatedStore;
 import dev.muster.sharding.testkit.simulation.StoredData;

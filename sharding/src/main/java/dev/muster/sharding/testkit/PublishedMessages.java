@@ -1,10 +1,10 @@
 package dev.muster.sharding.testkit;
 
+import dev.muster.entities.foundation.subscription.TopicEntity;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.TypeCodec;
+import dev.muster.entityapi.codec.WireCodec;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.TypeCodec;
-import dev.muster.sharding.foundation.codec.WireCodec;
-import dev.muster.sharding.foundation.subscription.TopicEntity;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,17 +1,17 @@
 package dev.muster.sharding.testkit;
 
+import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.entities.entity.OutboxSender;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.codec.WireNames;
+import dev.muster.entityapi.protocol.CodecRoundTrip;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Sent;
-import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
-import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
-import dev.muster.sharding.core.entity.OutboxSender;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.WireNames;
-import dev.muster.sharding.foundation.protocol.CodecRoundTrip;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.OutboxMessageKey;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.muster.sharding.threads;
 
 import com.typesafe.config.Config;
+import dev.muster.entities.foundation.threads.CoalescingExecutor;
 import dev.muster.membership.threads.ElasticPoolConfigurator;
-import dev.muster.sharding.foundation.threads.CoalescingExecutor;
 import java.time.Duration;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;

@@ -3,12 +3,12 @@ package dev.muster.sharding.bridge;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.request.RequestFingerprint;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.protocol.UpcastRegistry;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.protocol.UpcastRegistry;
-import dev.muster.sharding.foundation.request.RequestFingerprint;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.muster.sharding.explore;
 
-import dev.muster.sharding.core.lifecycle.Conditions;
-import dev.muster.sharding.core.lifecycle.Input;
-import dev.muster.sharding.core.lifecycle.Lifecycle;
-import dev.muster.sharding.core.lifecycle.Output;
+import dev.muster.entities.foundation.request.RequestObstacle;
+import dev.muster.entities.lifecycle.Conditions;
+import dev.muster.entities.lifecycle.Input;
+import dev.muster.entities.lifecycle.Lifecycle;
+import dev.muster.entities.lifecycle.Output;
 import dev.muster.sharding.explore.Item.Kind;
-import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.util.List;
 
 /** Passes one item to an entity's {@link Lifecycle}, and performs the outputs for an entity that stores nothing. */

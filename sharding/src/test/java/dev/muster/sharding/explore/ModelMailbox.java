@@ -1,7 +1,7 @@
 package dev.muster.sharding.explore;
 
-import dev.muster.sharding.core.lifecycle.Lifecycle;
-import dev.muster.sharding.core.lifecycle.Phase;
+import dev.muster.entities.lifecycle.Lifecycle;
+import dev.muster.entities.lifecycle.Phase;
 import dev.muster.simulation.StateDigest;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.muster.sharding.explore;
 
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.handoff.HeldOrder;
 import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
@@ -10,7 +11,6 @@ import dev.muster.sharding.cluster.handoff.OwnershipOutput.Quiesced;
 import dev.muster.sharding.cluster.handoff.OwnershipOutput.Released;
 import dev.muster.sharding.cluster.handoff.OwnershipOutput.Reopen;
 import dev.muster.sharding.cluster.handoff.ShardStop;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.explore.Item.Kind;
 import java.util.List;
 

@@ -1,12 +1,12 @@
 package dev.muster.sharding.explore;
 
+import dev.muster.entities.lifecycle.HandOffDeadlines;
+import dev.muster.entities.lifecycle.Lifecycle;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.cluster.handoff.OwnershipEpoch;
 import dev.muster.sharding.cluster.handoff.ShardRoute;
 import dev.muster.sharding.cluster.handoff.ShardStop;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
-import dev.muster.sharding.core.lifecycle.Lifecycle;
 import dev.muster.simulation.StateDigest;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;

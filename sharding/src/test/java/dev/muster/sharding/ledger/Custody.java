@@ -1,11 +1,11 @@
 package dev.muster.sharding.ledger;
 
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.sharding.cluster.transport.StreamBatch;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.cluster.transport.StreamItemCodec;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
 import java.io.IOException;
 import java.lang.reflect.Proxy;

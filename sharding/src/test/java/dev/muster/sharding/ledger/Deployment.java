@@ -1,8 +1,8 @@
 package dev.muster.sharding.ledger;
 
+import dev.muster.entityapi.protocol.RolloutGuard;
+import dev.muster.entityapi.schema.EntitySchema;
 import dev.muster.sharding.EntitySettings;
-import dev.muster.sharding.foundation.protocol.RolloutGuard;
-import dev.muster.sharding.foundation.schema.EntitySchema;
 import dev.muster.sharding.testkit.simulation.RoutedCluster;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedStore;

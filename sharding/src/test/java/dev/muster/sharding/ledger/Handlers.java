@@ -1,8 +1,8 @@
 package dev.muster.sharding.ledger;
 
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Waiting;
-import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.ledger.LedgerEntry.Mode;
 import dev.muster.sharding.ledger.LedgerEntry.Origin;
 import dev.muster.sharding.ledger.LedgerEntry.Work;

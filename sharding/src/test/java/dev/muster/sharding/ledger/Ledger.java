@@ -1,13 +1,13 @@
 package dev.muster.sharding.ledger;
 
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.storage.StoredEvent;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.RequestForgotten;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.cluster.handoff.NodeLeave;
 import dev.muster.sharding.cluster.routing.ControlMessage;
 import dev.muster.sharding.cluster.transport.StreamBatch;
-import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.ledger.LedgerEntry.Mode;
 import dev.muster.sharding.ledger.LedgerEntry.Origin;
 import dev.muster.sharding.ledger.LedgerEntry.Work;

@@ -1,7 +1,7 @@
 package dev.muster.sharding.ledger;
 
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.sharding.EntityException;
-import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.muster.sharding.ledger;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
@@ -11,7 +12,6 @@ import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;
 import dev.muster.sharding.testkit.simulation.SimulatedNode;

@@ -1,7 +1,7 @@
 package dev.muster.sharding.ledger;
 
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.sharding.RequestOutcome;
-import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.ledger.LedgerEntry.Mode;
 import dev.muster.sharding.ledger.LedgerEntry.Work;
 import dev.muster.sharding.testkit.simulation.RoutedNode;

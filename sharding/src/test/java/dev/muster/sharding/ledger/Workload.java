@@ -1,10 +1,10 @@
 package dev.muster.sharding.ledger;
 
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.foundation.request.EntityName;
 import dev.muster.sharding.ledger.LedgerEntry.Mode;
 import dev.muster.sharding.ledger.LedgerEntry.Origin;
 import dev.muster.sharding.ledger.LedgerEntry.Work;

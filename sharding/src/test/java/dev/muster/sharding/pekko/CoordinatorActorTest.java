@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 
 import com.typesafe.config.ConfigFactory;
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.ShardBalancing;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

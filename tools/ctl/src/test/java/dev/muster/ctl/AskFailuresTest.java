@@ -8,7 +8,7 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import dev.muster.sharding.foundation.json.ProblemType;
+import dev.muster.entityapi.json.ProblemType;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

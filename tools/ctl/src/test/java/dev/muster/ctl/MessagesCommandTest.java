@@ -305,7 +305,7 @@ class MessagesCommandTest {
         String id = "two\nlines";
         BROKEN.add(id);
         first.entity(Sender.class, id).await(new Sender.Remind());
-        Logger logger = (Logger) LoggerFactory.getLogger("dev.muster.sharding.core.outbox.RepairCommand");
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.muster.entities.outbox.RepairCommand");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);

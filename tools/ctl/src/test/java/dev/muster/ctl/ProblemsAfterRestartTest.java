@@ -8,7 +8,7 @@ import dev.muster.ctl.PaymentShop.Plan;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
-import dev.muster.sharding.workflow.StuckWorkflows;
+import dev.muster.workflows.runner.StuckWorkflows;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,6 +2,7 @@ package dev.muster.spring.api;
 
 import static java.util.Objects.requireNonNullElse;
 
+import dev.muster.entityapi.json.ProblemType;
 import dev.muster.runtime.api.ApiDispatcher;
 import dev.muster.runtime.api.ApiHandler;
 import dev.muster.runtime.api.ApiProblem;
@@ -11,7 +12,6 @@ import dev.muster.runtime.api.Caller;
 import dev.muster.runtime.memory.RequestBodies;
 import dev.muster.runtime.memory.UnsentResponses;
 import dev.muster.runtime.web.ServerSentEvents;
-import dev.muster.sharding.foundation.json.ProblemType;
 import dev.muster.spring.sse.ServletEventsHandler;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;

@@ -2,6 +2,7 @@ package dev.muster.spring.problem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.request.UnkeyedAsk;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.AskTimeout;
 import dev.muster.sharding.DurableEntity;
@@ -10,7 +11,6 @@ import dev.muster.sharding.Overloaded;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.WriteFailed;
-import dev.muster.sharding.foundation.request.UnkeyedAsk;
 import dev.muster.spring.Entities;
 import dev.muster.spring.EntityComponent;
 import dev.muster.spring.IdempotentCall;

@@ -6,7 +6,7 @@ import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.UndoContext.Cause;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
-import dev.muster.sharding.workflow.saga.SagaPhase;
+import dev.muster.workflows.saga.SagaPhase;
 import java.util.stream.Stream;
 
 /** Decides whether the scenario contains a cause for the failure of a step. */

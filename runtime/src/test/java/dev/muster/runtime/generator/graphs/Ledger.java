@@ -7,7 +7,7 @@ import dev.muster.runtime.generator.graphs.Graph.Shape;
 import dev.muster.runtime.generator.graphs.Graph.Step;
 import dev.muster.runtime.generator.graphs.Graph.Task;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
-import dev.muster.sharding.workflow.saga.SagaProgress;
+import dev.muster.workflows.saga.SagaProgress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;

@@ -1,5 +1,7 @@
 package dev.muster.runtime.generator.graphs;
 
+import dev.muster.entities.outbox.RepairCommand;
+import dev.muster.entities.shard.OverdueWork;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.Graph.Shape;
@@ -9,8 +11,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.Workflow;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.core.outbox.RepairCommand;
-import dev.muster.sharding.core.shard.OverdueWork;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.Comparator;

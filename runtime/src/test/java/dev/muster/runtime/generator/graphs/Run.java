@@ -2,9 +2,9 @@ package dev.muster.runtime.generator.graphs;
 
 import dev.muster.runtime.generator.graphs.Graph.Release;
 import dev.muster.runtime.generator.graphs.GraphWorkflow.Plan;
-import dev.muster.sharding.workflow.saga.SagaPhase;
-import dev.muster.sharding.workflow.saga.SagaProgress;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.workflows.saga.SagaPhase;
+import dev.muster.workflows.saga.SagaProgress;
+import dev.muster.workflows.saga.WorkflowState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;

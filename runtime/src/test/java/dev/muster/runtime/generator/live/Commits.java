@@ -1,17 +1,17 @@
 package dev.muster.runtime.generator.live;
 
+import dev.muster.entities.storage.StoredEvent;
+import dev.muster.entities.storage.TypeStorage;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.WorkflowStatus;
-import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.core.storage.TypeStorage;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import dev.muster.sharding.testkit.simulation.SimulatedCluster;
 import dev.muster.sharding.testkit.simulation.StoredData;
-import dev.muster.sharding.workflow.saga.SagaPhase;
-import dev.muster.sharding.workflow.saga.SagaProgress;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.workflows.saga.SagaPhase;
+import dev.muster.workflows.saga.SagaProgress;
+import dev.muster.workflows.saga.WorkflowState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;

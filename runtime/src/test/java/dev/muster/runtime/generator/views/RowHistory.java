@@ -2,7 +2,7 @@ package dev.muster.runtime.generator.views;
 
 import dev.muster.runtime.ApplicationKit;
 import dev.muster.runtime.generator.views.Release.Row;
-import dev.muster.sharding.workflow.saga.WorkflowState;
+import dev.muster.workflows.saga.WorkflowState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

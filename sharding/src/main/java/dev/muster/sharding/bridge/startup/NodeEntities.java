@@ -1,5 +1,21 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.behavior.EntityEnvironment;
+import dev.muster.entities.delivery.ReplyRetentionReader;
+import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entities.entity.OutboxSender;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.foundation.watch.EventHistory;
+import dev.muster.entities.reference.ShardedOutboxSender;
+import dev.muster.entities.reference.ShardedRef;
+import dev.muster.entities.storage.RebuildLimiter;
+import dev.muster.entities.storage.StoredDeliveryState;
+import dev.muster.entityapi.codec.WireCodec;
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.ShardingStats;
+import dev.muster.entityapi.spi.HostedEntities;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.DeliveryCounters;
 import dev.muster.sharding.Entity;
@@ -20,30 +36,15 @@ import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.bridge.RateLimitSetup;
 import dev.muster.sharding.bridge.StoredEntityInspectors;
 import dev.muster.sharding.cluster.placement.TypePlacement;
-import dev.muster.sharding.cluster.reference.ShardedOutboxSender;
-import dev.muster.sharding.cluster.reference.ShardedRef;
 import dev.muster.sharding.cluster.routing.EntityRegion;
 import dev.muster.sharding.cluster.routing.ShardingNode;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.core.delivery.ReplyRetentionReader;
-import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.core.entity.OutboxSender;
-import dev.muster.sharding.core.storage.RebuildLimiter;
-import dev.muster.sharding.core.storage.StoredDeliveryState;
-import dev.muster.sharding.foundation.codec.WireCodec;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.threads.Platform;
-import dev.muster.sharding.foundation.watch.EventHistory;
-import dev.muster.sharding.limit.RateLimitStats;
-import dev.muster.sharding.limit.RateLimiter;
-import dev.muster.sharding.limit.RateLimits;
 import dev.muster.sharding.pekko.PekkoVersionCheck;
-import dev.muster.sharding.workflow.StuckWorkflows;
-import dev.muster.sharding.workflow.UndoneWorkflows;
-import dev.muster.sharding.workflow.WorkflowEnvironment;
+import dev.muster.workflows.limit.RateLimitStats;
+import dev.muster.workflows.limit.RateLimiter;
+import dev.muster.workflows.limit.RateLimits;
+import dev.muster.workflows.runner.StuckWorkflows;
+import dev.muster.workflows.runner.UndoneWorkflows;
+import dev.muster.workflows.runner.WorkflowEnvironment;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +57,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Assembles the entity types of a real node. {@link Sharding} documents the methods. Thread safe. */
-public final class NodeEntities {
+public final class NodeEntities implements HostedEntities {
 
     private final ProtocolTable protocol;
     private final Map<Class<?>, EntityRegion> regions;
@@ -141,8 +142,8 @@ public final class NodeEntities {
                 throw new IllegalArgumentException(type.name() + " has a @PlacementKey, which needs a Node");
             }
             EntityTypeContext typeContext = new EntityTypeContext(
-                    EntityTypeAccess.get().protocolOf(protocol, type.name()),
-                    () -> EntityTypeAccess.get().newBehavior(type),
+                    EntityTypeAccess.protocolOf(protocol, type.name()),
+                    () -> EntityTypeAccess.newBehavior(type),
                     type.settings(),
                     ProtocolRegistry.of(system).messageLimit(),
                     environment,
@@ -170,25 +171,30 @@ public final class NodeEntities {
         return new NodeEntities(protocol, regions, node, stuck);
     }
 
+    @Override
     public <E extends Entity<E>> EntityRef<E> entity(Class<E> type, String id) {
         return ShardedRef.forExternalCaller(requireRegion(regions, type), requireValidId(id));
     }
 
+    @Override
     public <E extends EventSourcedEntity<E, S, V>, S, V> Feed<V> eventsOf(Class<E> type, String id) {
         return ShardedRef.forExternalCaller(requireRegion(regions, type), requireValidId(id))
                 .events();
     }
 
+    @Override
     public CompletionStage<Optional<NodeId>> where(Class<?> type, String id) {
         return requireRegion(regions, type)
                 .ownerOf(requireValidId(id))
                 .thenApply(address -> address.flatMap(node::memberAt));
     }
 
+    @Override
     public boolean isReady() {
         return regions.values().stream().filter(EntityRegion::isHosting).allMatch(EntityRegion::isRegistered);
     }
 
+    @Override
     public SortedMap<String, Integer> localShards() {
         SortedMap<String, Integer> counts = new TreeMap<>();
         regions.values().stream()
@@ -197,6 +203,7 @@ public final class NodeEntities {
         return counts;
     }
 
+    @Override
     public ShardingCounters counters() {
         return new ShardingCounters(
                 counters.activeEntities.sum(),
@@ -221,22 +228,27 @@ public final class NodeEntities {
                         .sum());
     }
 
+    @Override
     public List<HotEntity> hot(Class<?> type) {
         return requireRegion(regions, type).hotEntities();
     }
 
+    @Override
     public List<UnansweredMessages> unanswered(Class<?> type) {
         return requireRegion(regions, type).unansweredMessages();
     }
 
+    @Override
     public long unansweredMessages() {
         return counters.unansweredMessages.sum();
     }
 
+    @Override
     public SortedMap<String, WorkflowStatus> stuck(Class<? extends Workflow<?, ?>> type) {
         return stuckWorkflows.findByType(storedName(type), Instant.now());
     }
 
+    @Override
     public SortedMap<String, Integer> stuckWorkflows() {
         SortedMap<String, Integer> counts = new TreeMap<>();
         regions.forEach((type, region) -> {
@@ -248,22 +260,27 @@ public final class NodeEntities {
         return counts;
     }
 
+    @Override
     public List<ShardView> shards(Class<?> type) {
         return requireRegion(regions, type).shardViews();
     }
 
+    @Override
     public String storedName(Class<?> type) {
         return requireRegion(regions, type).typeContext().protocol().name();
     }
 
+    @Override
     public Object storedEvent(Class<?> type, String entityId, Object stored) {
         return requireRegion(regions, type).typeContext().createStorage().readEvent(entityId, stored);
     }
 
+    @Override
     public boolean isStoredEvent(Object stored) {
         return !(stored instanceof StoredDeliveryState);
     }
 
+    @Override
     public ProtocolTable protocol() {
         return protocol;
     }

@@ -1,11 +1,11 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.core.delivery.DeliveryEntry;
-import dev.muster.sharding.core.delivery.DeliveryEntry.HandledMessage;
-import dev.muster.sharding.core.delivery.DeliveryEntry.OutgoingMessage;
-import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
-import dev.muster.sharding.core.delivery.DeliveryRecord;
-import dev.muster.sharding.foundation.request.OutboxMessageKey;
+import dev.muster.entities.delivery.DeliveryEntry;
+import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.entities.delivery.DeliveryEntry.Reminder;
+import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

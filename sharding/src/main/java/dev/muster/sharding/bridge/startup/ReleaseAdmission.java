@@ -1,12 +1,12 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.schema.DataRisk;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.cluster.release.OtherMembers;
 import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.release.ReleaseManager;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.schema.DataRisk;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.core.journal.SystemStore;
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.sharding.pekko.RememberEntitiesFormat;
 import java.util.Collection;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.entities.journal.SystemStore;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.Store;
-import dev.muster.sharding.core.journal.SystemStore;
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.EncodedValue;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;

@@ -3,8 +3,8 @@ package dev.muster.sharding.bridge.startup;
 import static dev.muster.sharding.bridge.startup.StoreChecks.HOSTED_BY;
 import static dev.muster.sharding.bridge.startup.StoreChecks.SHARDS;
 
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.sharding.cluster.placement.TypePlacement;
-import dev.muster.sharding.core.journal.SystemStore;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

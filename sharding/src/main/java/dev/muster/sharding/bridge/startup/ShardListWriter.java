@@ -1,7 +1,7 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.core.journal.JournalSession;
-import dev.muster.sharding.core.journal.SystemStore;
+import dev.muster.entities.journal.JournalSession;
+import dev.muster.entities.journal.SystemStore;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

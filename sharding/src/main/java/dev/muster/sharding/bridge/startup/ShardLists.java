@@ -1,13 +1,13 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.entities.delivery.WakeupEntries;
+import dev.muster.entities.delivery.WakeupScheduleActor;
+import dev.muster.entities.entity.RememberedEntities;
+import dev.muster.entities.entity.RememberedEntitiesActor;
+import dev.muster.entities.journal.SystemStore;
+import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.placement.TypePlacement;
-import dev.muster.sharding.core.delivery.WakeupEntries;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor;
-import dev.muster.sharding.core.entity.RememberedEntities;
-import dev.muster.sharding.core.entity.RememberedEntitiesActor;
-import dev.muster.sharding.core.journal.SystemStore;
-import dev.muster.sharding.foundation.protocol.Envelope;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,9 @@
 package dev.muster.sharding.bridge.startup;
 
 import com.typesafe.config.Config;
+import dev.muster.entities.foundation.request.SuspendedSenders;
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.risk.AcceptedRisks;
 import dev.muster.membership.risk.Risk;
@@ -11,9 +14,6 @@ import dev.muster.sharding.cluster.placement.TypePlacement;
 import dev.muster.sharding.cluster.placement.TypeRoles;
 import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.SuspendedSenders;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,11 +1,11 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.entities.foundation.watch.EventHistory;
+import dev.muster.entities.foundation.watch.ResultPage;
+import dev.muster.entities.storage.StoredEvent;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.PerSystemExtensionId;
 import dev.muster.sharding.Overloaded;
-import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.foundation.watch.EventHistory;
-import dev.muster.sharding.foundation.watch.ResultPage;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -1,13 +1,13 @@
 package dev.muster.sharding.bridge.startup;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.Decoded;
-import dev.muster.sharding.foundation.codec.TypeCodec;
-import dev.muster.sharding.foundation.codec.WireCodec;
-import dev.muster.sharding.foundation.schema.ComponentReplacement;
-import dev.muster.sharding.foundation.schema.DataRisk;
-import dev.muster.sharding.foundation.schema.EntitySchema;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.Decoded;
+import dev.muster.entityapi.codec.TypeCodec;
+import dev.muster.entityapi.codec.WireCodec;
+import dev.muster.entityapi.schema.ComponentReplacement;
+import dev.muster.entityapi.schema.DataRisk;
+import dev.muster.entityapi.schema.EntitySchema;
 import java.util.List;
 
 /**

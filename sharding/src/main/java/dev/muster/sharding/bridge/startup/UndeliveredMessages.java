@@ -1,11 +1,11 @@
 package dev.muster.sharding.bridge.startup;
 
+import dev.muster.entities.delivery.DeliveryEntry;
+import dev.muster.entities.delivery.WakeupEntries;
+import dev.muster.entities.delivery.WakeupScheduleActor;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entities.storage.TypeStorage;
 import dev.muster.sharding.bridge.Forwarder;
-import dev.muster.sharding.core.delivery.DeliveryEntry;
-import dev.muster.sharding.core.delivery.WakeupEntries;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor;
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.core.storage.TypeStorage;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

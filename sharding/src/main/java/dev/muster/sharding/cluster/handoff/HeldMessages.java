@@ -1,12 +1,12 @@
 package dev.muster.sharding.cluster.handoff;
 
+import dev.muster.entities.entity.SiblingWaits;
+import dev.muster.entities.entity.SiblingWaits.Pair;
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
+import dev.muster.entities.foundation.request.IdempotentCalls;
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.sharding.cluster.handoff.HeldOrder.Phase;
-import dev.muster.sharding.core.entity.SiblingWaits;
-import dev.muster.sharding.core.entity.SiblingWaits.Pair;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
-import dev.muster.sharding.foundation.request.IdempotentCalls;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -1,9 +1,9 @@
 package dev.muster.sharding.cluster.handoff;
 
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.cluster.handoff.LeaveStatus.Stage;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

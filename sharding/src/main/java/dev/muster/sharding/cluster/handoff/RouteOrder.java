@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.handoff;
 
+import dev.muster.entities.foundation.request.RequestObstacle;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;

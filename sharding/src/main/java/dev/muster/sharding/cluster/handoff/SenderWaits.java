@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.handoff;
 
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

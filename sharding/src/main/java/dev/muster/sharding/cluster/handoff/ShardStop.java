@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.handoff;
 
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;

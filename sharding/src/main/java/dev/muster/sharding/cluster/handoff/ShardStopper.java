@@ -1,11 +1,11 @@
 package dev.muster.sharding.cluster.handoff;
 
-import dev.muster.sharding.core.entity.Activation;
-import dev.muster.sharding.core.entity.SiblingWaits;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
-import dev.muster.sharding.core.shard.ShardHost;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.entities.entity.Activation;
+import dev.muster.entities.entity.SiblingWaits;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.lifecycle.HandOffDeadlines;
+import dev.muster.entities.shard.ShardHost;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.muster.sharding.cluster.placement;
 
+import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.membership.NodeLease;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.ShardingSettings;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
 import dev.muster.sharding.pekko.BatchAllocationStrategy;
 import dev.muster.sharding.pekko.DrainSchedule;
 import dev.muster.sharding.pekko.Members;

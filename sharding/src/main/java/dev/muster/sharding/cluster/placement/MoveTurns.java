@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.placement;
 
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;

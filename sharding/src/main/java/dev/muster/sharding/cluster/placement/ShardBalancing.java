@@ -1,9 +1,9 @@
 package dev.muster.sharding.cluster.placement;
 
 import com.typesafe.config.Config;
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

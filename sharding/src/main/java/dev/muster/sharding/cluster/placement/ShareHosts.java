@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.placement;
 
+import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.sharding.cluster.release.ReleaseRoles;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
 import java.util.List;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.cluster.Member;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.cluster.placement;
 
-import dev.muster.sharding.foundation.protocol.Envelope;
+import dev.muster.entityapi.protocol.Envelope;
 import org.apache.pekko.actor.DeadLetterSuppression;
 
 /**

@@ -1,10 +1,10 @@
 package dev.muster.sharding.cluster.release;
 
+import dev.muster.entities.journal.SystemStore;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.membership.store.StateFence;
-import dev.muster.sharding.core.journal.SystemStore;
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.EncodedValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;

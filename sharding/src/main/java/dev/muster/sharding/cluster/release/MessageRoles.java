@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.release;
 
 import com.typesafe.config.Config;
+import dev.muster.entityapi.protocol.MessageLimit;
 import dev.muster.membership.swim.MembershipView;
-import dev.muster.sharding.foundation.protocol.MessageLimit;
 import java.util.Collection;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.cluster.release;
 
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import java.util.Collection;
 import java.util.Optional;
 

@@ -1,10 +1,10 @@
 package dev.muster.sharding.cluster.release;
 
+import dev.muster.entityapi.schema.EntitySchema;
+import dev.muster.entityapi.schema.Incompatibility;
+import dev.muster.entityapi.schema.SchemaComparison;
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.foundation.schema.EntitySchema;
-import dev.muster.sharding.foundation.schema.Incompatibility;
-import dev.muster.sharding.foundation.schema.SchemaComparison;
-import dev.muster.sharding.workflow.WorkflowType;
+import dev.muster.workflows.runner.WorkflowType;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;

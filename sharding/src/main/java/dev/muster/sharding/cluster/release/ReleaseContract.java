@@ -1,16 +1,16 @@
 package dev.muster.sharding.cluster.release;
 
+import dev.muster.entityapi.protocol.OtherRelease;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.schema.ComponentHistory;
+import dev.muster.entityapi.schema.DataRisk;
+import dev.muster.entityapi.schema.EntitySchema;
+import dev.muster.entityapi.schema.ProtobufSchema;
+import dev.muster.entityapi.schema.SchemaComparison;
+import dev.muster.entityapi.schema.UnreadComponent;
+import dev.muster.entityapi.schema.Waiver;
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.foundation.protocol.OtherRelease;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.schema.ComponentHistory;
-import dev.muster.sharding.foundation.schema.DataRisk;
-import dev.muster.sharding.foundation.schema.EntitySchema;
-import dev.muster.sharding.foundation.schema.ProtobufSchema;
-import dev.muster.sharding.foundation.schema.SchemaComparison;
-import dev.muster.sharding.foundation.schema.UnreadComponent;
-import dev.muster.sharding.foundation.schema.Waiver;
-import dev.muster.sharding.workflow.WorkflowType;
+import dev.muster.workflows.runner.WorkflowType;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;

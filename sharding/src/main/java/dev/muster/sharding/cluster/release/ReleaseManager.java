@@ -1,15 +1,15 @@
 package dev.muster.sharding.cluster.release;
 
+import dev.muster.entityapi.protocol.OtherRelease;
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.RolloutGuard;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.schema.DataRisk;
+import dev.muster.entityapi.schema.EntitySchema;
+import dev.muster.entityapi.schema.Waiver;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
-import dev.muster.sharding.foundation.protocol.OtherRelease;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.RolloutGuard;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.schema.DataRisk;
-import dev.muster.sharding.foundation.schema.EntitySchema;
-import dev.muster.sharding.foundation.schema.Waiver;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

@@ -1,12 +1,12 @@
 package dev.muster.sharding.cluster.release;
 
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.schema.DataRisk;
-import dev.muster.sharding.foundation.schema.EntitySchema;
-import dev.muster.sharding.foundation.schema.Incompatibility;
-import dev.muster.sharding.foundation.schema.ProtobufSchema;
-import dev.muster.sharding.foundation.schema.SchemaComparison;
-import dev.muster.sharding.workflow.WorkflowType;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.entityapi.schema.DataRisk;
+import dev.muster.entityapi.schema.EntitySchema;
+import dev.muster.entityapi.schema.Incompatibility;
+import dev.muster.entityapi.schema.ProtobufSchema;
+import dev.muster.entityapi.schema.SchemaComparison;
+import dev.muster.workflows.runner.WorkflowType;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;

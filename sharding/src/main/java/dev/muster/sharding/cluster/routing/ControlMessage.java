@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.placement.LoadReport;
-import dev.muster.sharding.foundation.protocol.Envelope;
 import java.util.List;
 import org.apache.pekko.actor.DeadLetterSuppression;
 

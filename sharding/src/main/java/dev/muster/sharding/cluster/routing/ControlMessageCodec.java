@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.foundation.request.WireFields;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -14,7 +15,6 @@ import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
 import dev.muster.sharding.cluster.routing.ControlMessage.QueryLoad;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
-import dev.muster.sharding.foundation.request.WireFields;
 import java.util.List;
 
 /** Encodes and decodes {@link ControlMessage}s. */

@@ -1,10 +1,10 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.delivery.WakeupScheduleActor;
+import dev.muster.entities.journal.Continuation;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.placement.ConsistentHashAllocation;
 import dev.muster.sharding.cluster.placement.StoreAccess;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor;
-import dev.muster.sharding.core.journal.Continuation;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;

@@ -1,5 +1,9 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.WatchKey;
+import dev.muster.entities.foundation.threads.BlockingCalls;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.marker.GuardedBy;
@@ -12,10 +16,6 @@ import dev.muster.sharding.cluster.handoff.NodeLeave.Output;
 import dev.muster.sharding.cluster.placement.AnnouncedDrains;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.WatchKey;
-import dev.muster.sharding.foundation.threads.BlockingCalls;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.membership.threads.NodeThreads;
@@ -7,7 +8,6 @@ import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
 import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.shard.ShardHost;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.handoff.NodeLeave;
 import dev.muster.sharding.cluster.placement.TypeRoles;
-import dev.muster.sharding.core.shard.ShardHost;
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;

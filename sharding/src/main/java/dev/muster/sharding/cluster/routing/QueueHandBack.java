@@ -1,12 +1,12 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.entity.SiblingWaits;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.RequestObstacle;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.transport.RemoteSender;
 import dev.muster.sharding.cluster.transport.StreamItem;
-import dev.muster.sharding.core.entity.SiblingWaits;
-import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.RequestObstacle;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

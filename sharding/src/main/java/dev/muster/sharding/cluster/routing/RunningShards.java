@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.shard.ShardHost;
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.sharding.core.shard.ShardHost;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

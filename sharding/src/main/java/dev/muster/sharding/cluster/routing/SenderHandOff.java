@@ -1,12 +1,12 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.marker.GuardedBy;
 import dev.muster.sharding.cluster.handoff.SenderWaits.Source;
 import dev.muster.sharding.cluster.handoff.SenderWaits.Wait;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

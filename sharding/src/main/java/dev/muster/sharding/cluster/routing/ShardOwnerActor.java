@@ -1,5 +1,10 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.entity.SiblingWaits;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.lifecycle.HandOffDeadlines;
+import dev.muster.entities.shard.OverdueWork;
+import dev.muster.entities.shard.ShardHost;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.cluster.handoff.LeaveView;
@@ -16,11 +21,6 @@ import dev.muster.sharding.cluster.routing.ControlMessage.ShardLocated;
 import dev.muster.sharding.cluster.routing.ControlMessage.ShardReleased;
 import dev.muster.sharding.cluster.transport.OutboundStreams;
 import dev.muster.sharding.cluster.transport.StreamItem;
-import dev.muster.sharding.core.entity.SiblingWaits;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
-import dev.muster.sharding.core.shard.OverdueWork;
-import dev.muster.sharding.core.shard.ShardHost;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.sharding.core.entity.RememberedEntitiesActor;
-import dev.muster.sharding.core.shard.ShardHost;
-import dev.muster.sharding.core.storage.EntityStorage;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.entities.entity.RememberedEntitiesActor;
+import dev.muster.entities.shard.ShardHost;
+import dev.muster.entities.storage.EntityStorage;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import java.time.Duration;
 import org.apache.pekko.actor.AbstractActor.ActorContext;
 import org.apache.pekko.actor.ActorRef;

@@ -1,10 +1,10 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.delivery.WakeupScheduleActor;
+import dev.muster.entities.delivery.WakeupScheduleActor.Register;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.shard.ShardHost;
 import dev.muster.membership.retry.Backoff;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor.Register;
-import dev.muster.sharding.core.shard.ShardHost;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;

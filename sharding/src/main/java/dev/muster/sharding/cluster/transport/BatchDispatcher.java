@@ -1,15 +1,15 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.request.Admission;
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.cluster.handoff.LeaveStatus;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.Admission;
-import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;

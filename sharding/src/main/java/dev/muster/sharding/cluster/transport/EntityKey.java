@@ -1,6 +1,6 @@
 package dev.muster.sharding.cluster.transport;
 
-import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.RequestDelivery;
 
 /** Identifies an entity among those of all types. */
 public record EntityKey(String type, String id) {

@@ -1,11 +1,11 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.memory.MemoryUse;
+import dev.muster.entities.foundation.request.WaitingTellCharge;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.MalformedFrameException;
-import dev.muster.sharding.foundation.memory.MemoryUse;
-import dev.muster.sharding.foundation.request.WaitingTellCharge;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

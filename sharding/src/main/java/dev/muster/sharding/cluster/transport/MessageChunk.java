@@ -1,6 +1,6 @@
 package dev.muster.sharding.cluster.transport;
 
-import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.entityapi.codec.Cbor;
 import java.util.Arrays;
 
 /**

@@ -1,14 +1,14 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.memory.MemoryUse;
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entityapi.codec.Cbor;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.memory.MemoryUse;
-import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Queue;

@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;

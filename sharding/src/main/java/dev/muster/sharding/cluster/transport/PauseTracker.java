@@ -1,10 +1,10 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.memory.MemoryUse;
+import dev.muster.entities.foundation.request.Admission;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.SettlementQueryKey;
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.foundation.memory.MemoryUse;
-import dev.muster.sharding.foundation.request.Admission;
-import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.SettlementQueryKey;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

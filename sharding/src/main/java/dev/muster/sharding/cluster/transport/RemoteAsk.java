@@ -1,13 +1,13 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.ExpiringAsk;
+import dev.muster.entities.foundation.request.IdempotencyKey;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.ExpiringAsk;
-import dev.muster.sharding.foundation.request.IdempotencyKey;
-import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.protocol.MessageLimit;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.UnserializableMessage;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.protocol.MessageLimit;
-import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 

@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.transport;
 
-import dev.muster.sharding.foundation.request.RemoteOrigin;
-import dev.muster.sharding.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.RemoteOrigin;
+import dev.muster.entities.foundation.request.RequestDelivery;
 
 /** The reply target of a request that has arrived on a stream. Thread safe. */
 public interface RemoteSender extends RemoteOrigin {

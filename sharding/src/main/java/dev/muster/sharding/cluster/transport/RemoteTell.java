@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.request.OneWayReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.foundation.request.OneWayReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 
 /** The reply target for tells from another node. It hands a tell back on the stream with the same number. Thread safe. */
 record RemoteTell(StreamTransport transport, NodeId from, int stream) implements OneWayReplyTo, RemoteSender {

@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entityapi.codec.Cbor;
 import dev.muster.membership.wire.Pure;
-import dev.muster.sharding.foundation.codec.Cbor;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.membership.marker.GuardedBy;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,8 +1,8 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.protocol.Envelope;
 
 /**
  * A group of consecutive messages on a stream.

@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.membership.NodeId;
-import dev.muster.sharding.foundation.protocol.Envelope;
 
 /**
  * Acknowledges that the receiver has consumed a stream up to a position, which allows the sender to send more.

@@ -1,9 +1,9 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.request.WireFields;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
-import dev.muster.sharding.foundation.request.WireFields;
 import java.util.LinkedHashSet;
 import java.util.List;
 

@@ -1,9 +1,9 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.sharding.cluster.handoff.LeaveStatus;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.util.List;
 
 /** One message on a stream. */

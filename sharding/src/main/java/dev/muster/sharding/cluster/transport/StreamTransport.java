@@ -1,13 +1,13 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.threads.EntityThreads;
+import dev.muster.entities.foundation.threads.OnDemandTimer;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.threads.PerSystemExtensionId;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
-import dev.muster.sharding.foundation.threads.EntityThreads;
-import dev.muster.sharding.foundation.threads.OnDemandTimer;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package dev.muster.sharding.cluster.transport;
 
+import dev.muster.entities.foundation.request.Admission;
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.handoff.LeaveStatus;
-import dev.muster.sharding.foundation.request.Admission;
-import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 
 /**
  * Connects the transport to the routing layer: it handles the messages from other nodes and reports their

@@ -1,8 +1,8 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.entities.behavior.OutboxTarget;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntityRef;
-import dev.muster.sharding.core.behavior.OutboxTarget;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

@@ -1,10 +1,10 @@
 package dev.muster.sharding.testkit.simulation;
 
-import dev.muster.sharding.core.watch.Watchers;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.PendingAsk;
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.WatchKey;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.PendingAsk;
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.WatchKey;
+import dev.muster.entities.watch.Watchers;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

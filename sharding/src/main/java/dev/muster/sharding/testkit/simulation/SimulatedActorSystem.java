@@ -2,10 +2,10 @@ package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.entities.journal.StoreLimits;
+import dev.muster.entities.journal.StoreSetup;
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.threads.PerSystemExtensionId;
-import dev.muster.sharding.core.journal.StoreLimits;
-import dev.muster.sharding.core.journal.StoreSetup;
-import dev.muster.sharding.core.journal.SystemStore;
 import java.net.URL;
 import java.time.Duration;
 import java.util.Collections;

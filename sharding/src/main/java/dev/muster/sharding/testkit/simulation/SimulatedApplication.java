@@ -1,11 +1,11 @@
 package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
+import dev.muster.entities.behavior.EntityEnvironment;
+import dev.muster.entities.entity.OutboxSender;
+import dev.muster.entities.foundation.request.SuspendedSenders;
+import dev.muster.entities.reference.ShardedOutboxSender;
 import dev.muster.sharding.EntityType;
-import dev.muster.sharding.cluster.reference.ShardedOutboxSender;
-import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.core.entity.OutboxSender;
-import dev.muster.sharding.foundation.request.SuspendedSenders;
 import java.util.List;
 import java.util.Set;
 

@@ -1,15 +1,15 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.entities.delivery.Outbox;
+import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.SuspendedSenders;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.cluster.release.ReleaseContract;
 import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
-import dev.muster.sharding.core.delivery.Outbox;
-import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.SuspendedSenders;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.entities.storage.StoredDeliveryState;
+import dev.muster.entityapi.protocol.DeletionHold;
 import dev.muster.membership.store.InMemoryStore.Row;
 import dev.muster.sharding.InjectedFault;
-import dev.muster.sharding.core.storage.StoredDeliveryState;
-import dev.muster.sharding.foundation.protocol.DeletionHold;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,6 +1,31 @@
 package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.behavior.EntityEnvironment;
+import dev.muster.entities.delivery.ReplyRetention;
+import dev.muster.entities.delivery.ReplyRetentionReader;
+import dev.muster.entities.entity.Activation;
+import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entities.entity.OutboxSender;
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.request.AskRegistry;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.PendingAsk;
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.subscription.Subscriptions;
+import dev.muster.entities.foundation.threads.EntityExecutor;
+import dev.muster.entities.foundation.threads.EntityThreads;
+import dev.muster.entities.foundation.threads.RunningEntity;
+import dev.muster.entities.foundation.watch.EventHistory;
+import dev.muster.entities.reference.EntityGateway;
+import dev.muster.entities.reference.ShardedRef;
+import dev.muster.entities.shard.OverdueWork;
+import dev.muster.entities.storage.RebuildLimiter;
+import dev.muster.entities.storage.StoredEvent;
+import dev.muster.entityapi.codec.WireNames;
+import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.log.ThrowableText;
 import dev.muster.membership.store.InMemoryStore;
@@ -13,36 +38,11 @@ import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import dev.muster.sharding.bridge.RateLimitSetup;
-import dev.muster.sharding.cluster.reference.EntityGateway;
-import dev.muster.sharding.cluster.reference.ShardedRef;
-import dev.muster.sharding.core.behavior.EntityBehavior;
-import dev.muster.sharding.core.behavior.EntityEnvironment;
-import dev.muster.sharding.core.delivery.ReplyRetention;
-import dev.muster.sharding.core.delivery.ReplyRetentionReader;
-import dev.muster.sharding.core.entity.Activation;
-import dev.muster.sharding.core.entity.EntityTypeContext;
-import dev.muster.sharding.core.entity.OutboxSender;
-import dev.muster.sharding.core.shard.OverdueWork;
-import dev.muster.sharding.core.storage.RebuildLimiter;
-import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.foundation.codec.WireNames;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.protocol.ProtocolRegistry;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.AskRegistry;
-import dev.muster.sharding.foundation.request.EntityName;
-import dev.muster.sharding.foundation.request.PendingAsk;
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.subscription.Subscriptions;
-import dev.muster.sharding.foundation.threads.EntityExecutor;
-import dev.muster.sharding.foundation.threads.EntityThreads;
-import dev.muster.sharding.foundation.threads.RunningEntity;
-import dev.muster.sharding.foundation.watch.EventHistory;
-import dev.muster.sharding.limit.RateLimitStats;
-import dev.muster.sharding.limit.RateLimits;
-import dev.muster.sharding.workflow.StuckWorkflows;
-import dev.muster.sharding.workflow.UndoneWorkflows;
-import dev.muster.sharding.workflow.WorkflowEnvironment;
+import dev.muster.workflows.limit.RateLimitStats;
+import dev.muster.workflows.limit.RateLimits;
+import dev.muster.workflows.runner.StuckWorkflows;
+import dev.muster.workflows.runner.UndoneWorkflows;
+import dev.muster.workflows.runner.WorkflowEnvironment;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -132,15 +132,14 @@ public final class SimulatedNode implements WorkflowEnvironment, EntityExecutor,
         EntityEnvironment environment = application.environment(this);
         ReplyRetention retention = ReplyRetentionReader.read(config);
         RebuildLimiter rebuildLimiter = new RebuildLimiter();
-        EntityTypeAccess access = EntityTypeAccess.get();
         for (EntityType<?> type : types) {
-            TypeProtocol protocol = access.protocolOf(table, type.name());
+            TypeProtocol protocol = EntityTypeAccess.protocolOf(table, type.name());
             protocols.register(protocol);
             SimulatedGateway gateway = new SimulatedGateway(
                     this,
                     new EntityTypeContext(
                             protocol,
-                            () -> access.newBehavior(type),
+                            () -> EntityTypeAccess.newBehavior(type),
                             type.settings(),
                             protocols.messageLimit(),
                             environment,

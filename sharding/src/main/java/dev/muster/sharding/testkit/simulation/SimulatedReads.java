@@ -1,8 +1,8 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.entities.storage.PatchedState;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.bridge.CommittedStates;
-import dev.muster.sharding.core.storage.PatchedState;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,16 +1,16 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.storage.PatchedState;
+import dev.muster.entities.storage.StoredEvent;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.membership.store.StateFence;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
-import dev.muster.sharding.core.storage.PatchedState;
-import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
-import dev.muster.sharding.foundation.request.EntityName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,5 +1,8 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.entities.pekko.PluginValues;
+import dev.muster.entities.storage.PatchedState;
+import dev.muster.entities.storage.StoredDeliveryState;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.InMemoryStore.Row;
 import dev.muster.membership.store.Journal;
@@ -8,9 +11,6 @@ import dev.muster.membership.store.Snapshot;
 import dev.muster.membership.store.SnapshotRange;
 import dev.muster.membership.store.StateFence;
 import dev.muster.sharding.cluster.routing.EnvelopeSerializer;
-import dev.muster.sharding.core.storage.PatchedState;
-import dev.muster.sharding.core.storage.StoredDeliveryState;
-import dev.muster.sharding.pekko.PluginValues;
 import java.io.NotSerializableException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.muster.sharding.testkit.simulation;
 
-import dev.muster.sharding.foundation.threads.Platform;
+import dev.muster.entities.foundation.threads.Platform;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

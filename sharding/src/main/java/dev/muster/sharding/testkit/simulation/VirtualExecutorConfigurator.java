@@ -1,7 +1,7 @@
 package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
-import dev.muster.sharding.foundation.threads.NonClosingExecutor;
+import dev.muster.entities.foundation.threads.NonClosingExecutor;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import org.apache.pekko.dispatch.DispatcherPrerequisites;

@@ -1,11 +1,11 @@
 package dev.muster.sharding.testkit.simulation;
 
 import com.typesafe.config.Config;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.foundation.threads.StoreOutage;
 import dev.muster.membership.threads.ContextualFuture;
 import dev.muster.membership.threads.CurrentContext;
 import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.foundation.threads.Platform;
-import dev.muster.sharding.foundation.threads.StoreOutage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

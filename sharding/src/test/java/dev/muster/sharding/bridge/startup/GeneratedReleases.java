@@ -2,9 +2,9 @@ package dev.muster.sharding.bridge.startup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.TestProtocols;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.net.URL;

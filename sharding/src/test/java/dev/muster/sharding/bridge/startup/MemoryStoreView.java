@@ -1,11 +1,11 @@
 package dev.muster.sharding.bridge.startup;
 
-import dev.muster.sharding.core.delivery.DeliveryEntry.Reminder;
-import dev.muster.sharding.core.delivery.DeliveryRecord;
-import dev.muster.sharding.core.delivery.WakeupEntries;
-import dev.muster.sharding.core.delivery.WakeupScheduleActor;
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.foundation.codec.EncodedValue;
+import dev.muster.entities.delivery.DeliveryEntry.Reminder;
+import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.entities.delivery.WakeupEntries;
+import dev.muster.entities.delivery.WakeupScheduleActor;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entityapi.codec.EncodedValue;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;

@@ -2,14 +2,14 @@ package dev.muster.sharding.bridge.startup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.entity.RememberedEntities;
+import dev.muster.entities.entity.RememberedEntitiesActor;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.journal.StoreLimits;
+import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.SnapshotRange;
 import dev.muster.sharding.cluster.placement.ShardId;
-import dev.muster.sharding.core.entity.RememberedEntities;
-import dev.muster.sharding.core.entity.RememberedEntitiesActor;
-import dev.muster.sharding.core.journal.StoreLimits;
-import dev.muster.sharding.core.journal.SystemStore;
-import dev.muster.sharding.foundation.threads.Platform;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -2,14 +2,14 @@ package dev.muster.sharding.bridge.startup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.storage.StoredEvent;
+import dev.muster.entities.storage.StoredState;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.EventSourcedEntity;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.cluster.release.ReleaseContract;
-import dev.muster.sharding.core.storage.StoredEvent;
-import dev.muster.sharding.core.storage.StoredState;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.persistence.SelectedSnapshot;

@@ -2,11 +2,11 @@ package dev.muster.sharding.cluster.handoff;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.handoff.LeaveView.Origin;
 import dev.muster.sharding.cluster.handoff.NodeLeave.Output;
 import dev.muster.sharding.cluster.handoff.NodeLeave.Phase;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@ package dev.muster.sharding.cluster.handoff;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.request.RequestObstacle;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.cluster.handoff.SenderWaits.Source;
 import dev.muster.sharding.cluster.handoff.SenderWaits.Wait;
-import dev.muster.sharding.foundation.request.RequestObstacle;
 import org.junit.jupiter.api.Test;
 
 class RouteOrderTest {

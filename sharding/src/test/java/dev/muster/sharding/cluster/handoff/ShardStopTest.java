@@ -2,9 +2,9 @@ package dev.muster.sharding.cluster.handoff;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.cluster.handoff.ShardStop.Output;
 import dev.muster.sharding.cluster.handoff.ShardStop.Phase;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import org.junit.jupiter.api.Test;
 
 class ShardStopTest {

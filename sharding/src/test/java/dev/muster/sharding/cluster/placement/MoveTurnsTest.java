@@ -2,7 +2,7 @@ package dev.muster.sharding.cluster.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 

@@ -3,7 +3,7 @@ package dev.muster.sharding.cluster.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -2,13 +2,13 @@ package dev.muster.sharding.cluster.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.ConversionProvider;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.cluster.release.DrawnType.Field;
 import dev.muster.sharding.cluster.release.DrawnType.Kind;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;

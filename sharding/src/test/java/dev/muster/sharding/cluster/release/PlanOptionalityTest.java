@@ -3,13 +3,13 @@ package dev.muster.sharding.cluster.release;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entityapi.protocol.RolloutGuard;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.protocol.RolloutGuard;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -3,6 +3,7 @@ package dev.muster.sharding.cluster.release;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.ProtocolTable;
@@ -10,7 +11,6 @@ import dev.muster.sharding.Request;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Wire;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.muster.sharding.cluster.release;
 
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.codec.ReleaseMismatchException;
-import dev.muster.sharding.foundation.protocol.RolloutGuard;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.codec.ReleaseMismatchException;
+import dev.muster.entityapi.protocol.RolloutGuard;
+import dev.muster.entityapi.protocol.TypeProtocol;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

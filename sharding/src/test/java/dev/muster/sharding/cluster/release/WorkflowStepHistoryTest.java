@@ -2,10 +2,10 @@ package dev.muster.sharding.cluster.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.TestProtocols;
 import dev.muster.sharding.Workflow;
-import dev.muster.sharding.foundation.protocol.TypeProtocol;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -3,6 +3,8 @@ package dev.muster.sharding.cluster.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import dev.muster.sharding.cluster.transport.MessageChunk;
@@ -10,8 +12,6 @@ import dev.muster.sharding.cluster.transport.RemoteAsk;
 import dev.muster.sharding.cluster.transport.StreamBatch;
 import dev.muster.sharding.cluster.transport.StreamItem;
 import dev.muster.sharding.cluster.transport.StreamItemCodec;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.io.NotSerializableException;
 import java.util.Arrays;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.muster.sharding.cluster.routing;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.muster.sharding.explore.Interleavings;
+import dev.muster.build.threads.Interleavings;
 import org.jetbrains.lincheck.LincheckAssertionError;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Validate;

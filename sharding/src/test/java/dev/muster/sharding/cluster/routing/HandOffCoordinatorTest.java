@@ -3,13 +3,13 @@ package dev.muster.sharding.cluster.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.threads.NodeThreads;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffPrepared;
 import dev.muster.sharding.cluster.routing.ControlMessage.HandOffWithdrawn;
 import dev.muster.sharding.cluster.routing.ControlMessage.PrepareHandOff;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.entities.foundation.memory.EntityMemory;
+import dev.muster.entities.foundation.request.AskRegistry;
+import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.cluster.handoff.LeaveView;
 import dev.muster.sharding.cluster.transport.StreamTransport;
-import dev.muster.sharding.core.lifecycle.HandOffDeadlines;
-import dev.muster.sharding.foundation.memory.EntityMemory;
-import dev.muster.sharding.foundation.request.AskRegistry;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ExtendedActorSystem;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.sharding.Entity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.EntityType;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.cluster.transport.StreamItem;
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import dev.muster.sharding.testkit.simulation.RoutedCluster;
 import dev.muster.sharding.testkit.simulation.RoutedNode;
 import dev.muster.sharding.testkit.simulation.SimulatedApplication;

@@ -3,7 +3,7 @@ package dev.muster.sharding.cluster.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.muster.sharding.foundation.codec.Cbor;
+import dev.muster.entityapi.codec.Cbor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -2,18 +2,18 @@ package dev.muster.sharding.cluster.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.memory.MemoryUse;
+import dev.muster.entities.foundation.request.Admission;
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
-import dev.muster.sharding.foundation.codec.Cbor;
-import dev.muster.sharding.foundation.codec.EncodedValue;
-import dev.muster.sharding.foundation.memory.MemoryBudget;
-import dev.muster.sharding.foundation.memory.MemoryUse;
-import dev.muster.sharding.foundation.request.Admission;
-import dev.muster.sharding.foundation.request.EncodedReply;
-import dev.muster.sharding.foundation.request.ReplyStatus;
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package dev.muster.sharding.cluster.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.sharding.foundation.request.ReplyTo;
-import dev.muster.sharding.foundation.request.RequestDelivery;
-import dev.muster.sharding.foundation.request.SettlementQueryKey;
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.SettlementQueryKey;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;

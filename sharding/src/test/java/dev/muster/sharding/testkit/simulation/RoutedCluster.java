@@ -1,8 +1,8 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.membership.NodeId;
 import dev.muster.sharding.ShardingSettings;
-import dev.muster.sharding.foundation.protocol.ShardingStats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

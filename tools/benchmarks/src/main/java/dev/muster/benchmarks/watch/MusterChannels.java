@@ -1,13 +1,13 @@
 package dev.muster.benchmarks.watch;
 
 import dev.muster.benchmarks.load.BenchNodeConfig;
+import dev.muster.entities.foundation.subscription.TopicEntity;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.Profile;
 import dev.muster.runtime.web.ServerSentEvents;
 import dev.muster.sharding.EntityRef;
 import dev.muster.sharding.Topic;
 import dev.muster.sharding.Update;
-import dev.muster.sharding.foundation.subscription.TopicEntity;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -1,0 +1,543 @@
+package dev.muster.entities.behavior;
+
+import dev.muster.entities.delivery.DeferredOutboxReply;
+import dev.muster.entities.delivery.DeliveryEntry;
+import dev.muster.entities.delivery.DeliveryEntry.EvictionWatermark;
+import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.entities.delivery.DeliveryEntry.MessageSettled;
+import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.entities.delivery.DeliveryEntry.Reminder;
+import dev.muster.entities.delivery.DeliveryEntry.ReminderRemoved;
+import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.entities.delivery.DeliveryState;
+import dev.muster.entities.delivery.Inbox;
+import dev.muster.entities.delivery.Outbox;
+import dev.muster.entities.delivery.Recurrence;
+import dev.muster.entities.delivery.Reminders;
+import dev.muster.entities.delivery.ReplyRetention;
+import dev.muster.entities.delivery.RetryState;
+import dev.muster.entities.delivery.StoredReplies;
+import dev.muster.entities.delivery.StoredReply;
+import dev.muster.entities.delivery.WaitingRequests;
+import dev.muster.entities.delivery.WakeupSchedule;
+import dev.muster.entities.foundation.request.DeliveryKey;
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.IdempotencyKey;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.entities.foundation.request.SettlementQueryKey;
+import dev.muster.entityapi.codec.WireNames;
+import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.membership.threads.ClockRange;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maintains the {@link DeliveryState} of one entity and makes each keyed input take effect exactly once. A keyed input
+ * is a request with an idempotency key, a message from another entity's outbox, the reply to one of this entity's
+ * outbox messages, or a reminder.
+ *
+ * <p>The tracker holds the input that is being handled. When the handler writes, the record that this input is done
+ * goes into the same atomic write as the events or the state, so a duplicate is recognized after any crash.
+ *
+ * <p>Not thread safe: the entity instance owns it.
+ */
+public final class DeliveryTracker {
+    /** How far a caller's clock may be ahead of this node's clock. */
+    public static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
+
+    private static final long MICROS_PER_MILLI = 1_000;
+
+    /**
+     * An entity with unsent outbox messages is woken at least this often, so that they are still delivered if its node
+     * dies.
+     */
+    public static final long OUTBOX_WAKEUP_MILLIS = 10_000;
+
+    private final TypeProtocol protocol;
+    private final ReplyRetention retention;
+    private final ClockRange clock;
+    private final long seed;
+    private @Nullable DeliveryState deliveryState;
+    /**
+     * The keyed input that is being handled: a {@link IdempotentRequest}, {@link KeyedMessage}, {@link Reminder},
+     * {@link DeferredOutboxReply}, {@link OutgoingMessage} or {@link PlainEntries}.
+     */
+    private @Nullable Object currentInput;
+
+    /** The changes to the delivery state in the write that is in progress. */
+    private DeliveryRecord pendingChanges = DeliveryRecord.EMPTY;
+
+    /** The classes of requests that have exceeded the outbox's limit. Null until one has. */
+    private @Nullable Set<Class<?>> overflowingRequests;
+
+    private record IdempotentRequest(IdempotencyKey key, Class<?> request) {}
+
+    private record PlainEntries(List<DeliveryEntry> entries) {}
+
+    private record KeyedMessage(OutboxMessageKey key, Class<?> request) {}
+
+    /** Signals that nothing may be written, because user code threw or the write exceeds a limit. */
+    public static final class WriteAbortedException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final transient Throwable failure;
+
+        public WriteAbortedException(Throwable failure) {
+            super(failure);
+            this.failure = failure;
+        }
+
+        /** Returns the exception that fails the entity. */
+        public Throwable failure() {
+            return failure;
+        }
+    }
+
+    /**
+     * Creates the tracker of one entity instance.
+     *
+     * @param seed a value that differs between instances
+     */
+    public DeliveryTracker(TypeProtocol protocol, ReplyRetention retention, long seed, ClockRange clock) {
+        this.clock = clock;
+        this.protocol = protocol;
+        this.retention = protocol.isDurable() ? retention.forDurableEntity() : retention;
+        this.seed = seed;
+    }
+
+    /** Makes a new keyed request the current input, so that the next write stores its reply. */
+    public void beginRequest(@Nullable DeliveryKey key, Class<?> request) {
+        currentInput = key instanceof IdempotencyKey idempotent
+                ? new IdempotentRequest(idempotent, request)
+                : key instanceof OutboxMessageKey message ? new KeyedMessage(message, request) : null;
+    }
+
+    public @Nullable DeliveryState state() {
+        return deliveryState;
+    }
+
+    /** Makes a due reminder the current input, so that the next write removes or reschedules it. */
+    public void beginReminder(Reminder due) {
+        currentInput = due;
+    }
+
+    /** Returns whether the reminder with this name is the current input. */
+    public boolean isFiring(String name) {
+        return currentInput instanceof Reminder due && due.name().equals(name);
+    }
+
+    /** Makes the next write store a reply whose handler has to wait. */
+    public void beginDeferredReply(DeferredOutboxReply deferred) {
+        currentInput = deferred;
+    }
+
+    /**
+     * Makes the reply to an outbox message the current input, so that the next write removes the message from the
+     * outbox.
+     */
+    public void beginReply(OutgoingMessage answered) {
+        currentInput = answered;
+    }
+
+    /** Makes the next write store entries in place of the current input. */
+    public void beginEntries(List<DeliveryEntry> entries) {
+        currentInput = new PlainEntries(entries);
+    }
+
+    public void clearCurrentInput() {
+        currentInput = null;
+    }
+
+    /** Returns whether a message has taken effect but has no reply yet. An erasure waits until a copy has got one. */
+    public boolean isDeferredMessage(OutboxMessageKey key) {
+        Inbox inbox = inbox();
+        return inbox != null && inbox.isDeferred(key);
+    }
+
+    /** Returns whether the outbox is not empty or a reminder is due. */
+    public boolean hasDueWork(long nowMillis) {
+        Outbox outbox = outbox();
+        Reminders reminders = reminders();
+        return (outbox != null && outbox.size() > 0) || (reminders != null && reminders.firstDue(nowMillis) != null);
+    }
+
+    /** Returns whether the outbox, the inbox, the replies or the waiting requests have changed since the last write. */
+    public boolean hasUnstoredProgress() {
+        Outbox outbox = outbox();
+        Inbox inbox = inbox();
+        StoredReplies replies = replies();
+        WaitingRequests waiting = deliveryState == null ? null : deliveryState.waitingRequests();
+        return (outbox != null && outbox.hasUnstoredSettlements())
+                || (waiting != null && !waiting.unstoredEntries().isEmpty())
+                || (inbox != null && inbox.hasUnstoredEvictions())
+                || (replies != null && replies.hasUnstoredChanges());
+    }
+
+    /** Returns the stored replies, or null if the entity has never had one. */
+    public @Nullable StoredReplies replies() {
+        return deliveryState == null ? null : deliveryState.replies();
+    }
+
+    /** Returns the class of the current request if its reply will be stored, and otherwise null. */
+    public @Nullable Class<?> storedReplyRequestType() {
+        if (currentInput instanceof IdempotentRequest idempotent) {
+            return idempotent.request();
+        }
+        return currentInput instanceof KeyedMessage keyedMessage ? keyedMessage.request() : null;
+    }
+
+    /**
+     * Returns whether one of this entity's outbox messages is settled, which means that it will never be sent again.
+     */
+    public boolean isSettled(SettlementQueryKey key) {
+        return deliveryState == null || deliveryState.isMessageSettled(key);
+    }
+
+    /**
+     * Returns the changes to the delivery state for the write that the behavior has started. If the reply is stored,
+     * this also runs the reply function, but only after every check that could still prevent the write.
+     *
+     * @param isFromCaller whether the input is an ask or a tell, which are subject to back-pressure
+     * @param unrepeatableRequest the class of the request if its handler must not run again, and otherwise null
+     * @param trace the trace context to store with new messages and reminders
+     * @param applyEvents computes the next state; it runs after those checks, because it may change the state in place
+     * @throws WriteAbortedException if the reply function fails or the write exceeds a limit
+     * @throws WriteBlockedException if the outbox is full
+     */
+    public DeliveryRecord prepareWrite(
+            EntityBehavior behavior,
+            Instant now,
+            boolean isFromCaller,
+            @Nullable Class<?> unrepeatableRequest,
+            String trace,
+            Runnable applyEvents) {
+        pendingChanges = DeliveryRecord.EMPTY;
+        long nowMillis = now.toEpochMilli();
+        List<DeliveryEntry> entries = new ArrayList<>();
+        if (currentInput instanceof PlainEntries plain) {
+            entries.addAll(plain.entries());
+        } else if (currentInput instanceof Reminder due) {
+            entries.add(nextOccurrence(due, now));
+        } else if (currentInput instanceof OutgoingMessage message) {
+            entries.add(new MessageSettled(message.number()));
+        } else if (currentInput instanceof DeferredOutboxReply deferred) {
+            entries.add(new MessageSettled(deferred.message().number()));
+            entries.add(deferred.toReminder(nowMillis));
+        }
+        behavior.pendingDeliveryEntries().forEach(entry -> entries.add(entry.withTraceContext(trace)));
+        if (DeliveryState.hasTombstone(entries)) {
+            requireErasable();
+        } else if (!behavior.pendingDeliveryEntries().isEmpty()) {
+            requireReminderLimit(entries);
+            requireOutboxCapacity(entries, isFromCaller, unrepeatableRequest, nowMillis);
+        }
+        applyEvents.run();
+        List<StoredReply> answered = List.of();
+        BehaviorOutput reply = storedReplyRequestType() == null ? null : behavior.computeReplyBeforeWrite();
+        // A deferred reply is stored with a later write.
+        boolean isDeferred = reply instanceof BehaviorOutput.DeferReply;
+        if (reply != null && !isDeferred && currentInput instanceof IdempotentRequest idempotent) {
+            EncodedReply answer = toStoredReply(idempotent.request(), reply);
+            answered = List.of(new StoredReply(
+                    idempotent.key(),
+                    WireNames.nameOf(idempotent.request()),
+                    Math.max(nowMillis, clock.latestMillis()),
+                    answer));
+        } else if (reply != null && !isDeferred && currentInput instanceof KeyedMessage keyedMessage) {
+            EncodedReply answer = toStoredReply(keyedMessage.request(), reply);
+            entries.add(
+                    0,
+                    new HandledMessage(
+                            keyedMessage.key().origin(), keyedMessage.key().number(), answer));
+        } else if (isDeferred && currentInput instanceof KeyedMessage keyedMessage) {
+            entries.add(0, HandledMessage.deferred(keyedMessage.key()));
+        }
+        if (deliveryState != null || !entries.isEmpty() || !answered.isEmpty()) {
+            getOrCreateState().expireReplies(nowMillis);
+            pendingChanges = getOrCreateState().prepareWrite(entries, answered, nowMillis * MICROS_PER_MILLI);
+        }
+        return pendingChanges;
+    }
+
+    /** Adds deferred replies, and the records of the messages that have one, to the prepared write. */
+    public void addToPendingWrite(List<StoredReply> replies, List<DeliveryEntry> messages) {
+        // The current request's reply comes last, so that it is evicted last.
+        List<StoredReply> allReplies = new ArrayList<>(replies);
+        allReplies.addAll(pendingChanges.replies());
+        List<DeliveryEntry> allEntries = new ArrayList<>(pendingChanges.entries());
+        allEntries.addAll(messages);
+        StoredReplies stored = replies();
+        pendingChanges =
+                new DeliveryRecord(0, stored == null ? allReplies : stored.sortRenewedFirst(allReplies), allEntries);
+    }
+
+    /** Returns the changes in the prepared write. */
+    public DeliveryRecord pendingChanges() {
+        return pendingChanges;
+    }
+
+    /**
+     * Returns the entry that reschedules a repeating reminder or removes a one-time reminder. A repetition has no trace
+     * context, because the trace would never end.
+     */
+    private static DeliveryEntry nextOccurrence(Reminder due, Instant now) {
+        if (due.recurrence().isEmpty()) {
+            return new ReminderRemoved(due.name());
+        }
+        Instant before = Instant.ofEpochMilli(due.dueMillis());
+        Instant next = Recurrence.fromStoredText(due.recurrence()).nextAfter(before.isAfter(now) ? before : now);
+        return new Reminder(due.name(), next.toEpochMilli(), due.request(), due.recurrence());
+    }
+
+    private void requireOutboxCapacity(
+            List<DeliveryEntry> entries, boolean isFromCaller, @Nullable Class<?> unrepeatableRequest, long nowMillis) {
+        List<OutgoingMessage> messages = new ArrayList<>();
+        for (DeliveryEntry entry : entries) {
+            if (entry instanceof OutgoingMessage message) {
+                messages.add(message);
+            }
+        }
+        if (messages.size() > Outbox.MAX_MESSAGES) {
+            throw new WriteAbortedException(new IllegalStateException("a write may send at most " + Outbox.MAX_MESSAGES
+                    + " messages, not " + messages.size() + "; send the rest with later writes"));
+        }
+        Outbox outbox = outbox();
+        // Handling a reply is what frees space in the outbox, so a reply handler never waits for space.
+        if (outbox == null
+                || messages.isEmpty()
+                || currentInput instanceof OutgoingMessage
+                || outbox.hasRoomFor(messages)) {
+            return;
+        }
+        if (unrepeatableRequest != null) {
+            overflowingRequests = overflowingRequests == null ? new HashSet<>() : overflowingRequests;
+            overflowingRequests.add(unrepeatableRequest);
+        } else if (isFromCaller || !outbox.acceptsOverflow(messages, nowMillis)) {
+            throw fullOutbox(outbox, messages);
+        }
+        outbox.recordOverflow(nowMillis);
+    }
+
+    /**
+     * Returns why a request has to wait before its handler, or null. The write of a handler that has started
+     * outside work may exceed the outbox's limit, so back-pressure applies to the next request of its class instead.
+     */
+    public @Nullable WriteBlockedException checkBackPressure(
+            Class<?> requestType, boolean isFromCaller, EntityBehavior behavior) {
+        Outbox outbox = overflowingRequests != null && overflowingRequests.contains(requestType) ? outbox() : null;
+        return outbox == null
+                        || (isFromCaller
+                                ? outbox.hasRoomFor(List.of())
+                                : outbox.acceptsOverflow(
+                                        List.of(), behavior.environment().now().toEpochMilli()))
+                ? null
+                : fullOutbox(outbox, List.of());
+    }
+
+    private static WriteBlockedException fullOutbox(Outbox outbox, List<OutgoingMessage> messages) {
+        return new WriteBlockedException(
+                "its outbox has " + outbox.unansweredCount() + " unanswered messages",
+                false,
+                () -> outbox.hasRoomFor(messages));
+    }
+
+    private void requireReminderLimit(List<DeliveryEntry> entries) {
+        Reminders reminders = Objects.requireNonNullElseGet(reminders(), Reminders::new);
+        int limit = Math.max(Reminders.MAX_REMINDERS, reminders.size());
+        if (reminders.size() + entries.size() > limit && reminders.sizeAfter(entries) > limit) {
+            throw new WriteAbortedException(new IllegalStateException("an entity may have at most "
+                    + Reminders.MAX_REMINDERS + " reminders; use the same name for reminders that replace each other"));
+        }
+    }
+
+    /**
+     * Checks that no stored message is in flight, other than the one being handled. An erased entity could neither send
+     * its messages nor recognize duplicates.
+     *
+     * @throws WriteBlockedException if one is
+     */
+    public void requireErasable() {
+        DeliveryState current = deliveryState;
+        String obstacle = current == null
+                ? null
+                : current.checkErasureBlocker(
+                        currentOutboxNumber(), currentInput instanceof KeyedMessage message ? message.key() : null);
+        if (current != null && obstacle != null) {
+            throw new WriteBlockedException(obstacle, true, () -> current.checkErasureBlocker() == null);
+        }
+    }
+
+    /**
+     * Returns whether the erasure requested by the current message is deadlocked, because it waits for itself through
+     * other entities. A message to itself also waits for another sender's erasing message that is in the inbox, which
+     * waits for the outbox.
+     */
+    public boolean isInErasureCycle() {
+        Outbox outbox = outbox();
+        Inbox inbox = inbox();
+        long ownNumber = currentOutboxNumber();
+        return (outbox != null && outbox.isInErasureCycle(ownNumber))
+                || (ownNumber != 0 && inbox != null && inbox.hasErasingMessage());
+    }
+
+    /**
+     * Returns the outbox number of the current input if it is a message from this entity to itself or the reply to an
+     * outbox message, and otherwise 0.
+     */
+    private long currentOutboxNumber() {
+        Outbox outbox = outbox();
+        if (currentInput instanceof KeyedMessage keyedMessage
+                && outbox != null
+                && keyedMessage.key().origin().generation() == outbox.generationId()) {
+            return keyedMessage.key().number();
+        }
+        return currentInput instanceof OutgoingMessage message ? message.number() : 0;
+    }
+
+    private EncodedReply toStoredReply(Class<?> request, BehaviorOutput output) {
+        if (output instanceof BehaviorOutput.Reject reject) {
+            return reject.toReply();
+        }
+        if (output instanceof BehaviorOutput.Reply reply) {
+            return EncodedReply.success(protocol.encodeStoredReply(request, reply.value()));
+        }
+        if (output instanceof BehaviorOutput.Fail fail) {
+            throw new WriteAbortedException(fail.cause());
+        }
+        throw new AssertionError("expected a reply, a rejection or a failure, was " + output);
+    }
+
+    /**
+     * Returns the earliest time at which the messages and reminders in the pending write require the entity to be
+     * active, or {@link WakeupSchedule#NEVER} if there are none.
+     */
+    public long pendingWriteWakeupMillis(long nowMillis) {
+        long wakeMillis = WakeupSchedule.NEVER;
+        for (DeliveryEntry entry : pendingChanges.entries()) {
+            if (entry instanceof OutgoingMessage) {
+                wakeMillis = Math.min(wakeMillis, nowMillis + OUTBOX_WAKEUP_MILLIS);
+            } else if (entry instanceof Reminder reminder) {
+                wakeMillis = Math.min(wakeMillis, reminder.dueMillis());
+            }
+        }
+        return wakeMillis;
+    }
+
+    /**
+     * Returns the earliest time at which the committed messages and reminders require the entity to be active, or
+     * {@link WakeupSchedule#NEVER} if there are none.
+     */
+    public long nextWakeupMillis(long nowMillis, long nowNanos) {
+        Reminders reminders = reminders();
+        Outbox outbox = outbox();
+        long wakeMillis = reminders == null ? WakeupSchedule.NEVER : reminders.nextAttemptMillis();
+        if (outbox == null || outbox.size() == 0) {
+            return wakeMillis;
+        }
+        long backoffNanos = outbox.nanosUntilNextRetry(nowNanos);
+        long backoffMillis = backoffNanos == Long.MAX_VALUE
+                ? 0
+                : Duration.ofNanos(backoffNanos).toMillis();
+        return Math.min(wakeMillis, nowMillis + OUTBOX_WAKEUP_MILLIS + backoffMillis);
+    }
+
+    /** Applies the changes from {@link #prepareWrite} after the write has committed. */
+    public void onWriteCommitted() {
+        if (!pendingChanges.isEmpty()) {
+            getOrCreateState().onWriteStored(pendingChanges);
+            pendingChanges = DeliveryRecord.EMPTY;
+        }
+    }
+
+    /** Applies delivery state that was read from the store. */
+    public void restore(DeliveryRecord stored) {
+        if (!stored.isEmpty()) {
+            getOrCreateState().apply(stored);
+        }
+    }
+
+    /**
+     * Records that an earlier entity with this ID was erased. A message sent before now may already have been handled
+     * by that entity, so its sender must confirm it before it is handled.
+     */
+    public void startNewGeneration(Instant now) {
+        long micros = now.plus(MAX_CLOCK_SKEW).toEpochMilli() * MICROS_PER_MILLI;
+        restore(new DeliveryRecord(0, List.of(), List.of(new EvictionWatermark(micros))));
+    }
+
+    /** See {@link DeliveryState#restartPipes}. */
+    public void restartPipes(long site) {
+        getOrCreateState().restartPipes(site);
+    }
+
+    /** See {@link DeliveryState#endPipeEpoch}. */
+    public void endPipeEpoch() {
+        getOrCreateState().endPipeEpoch();
+    }
+
+    public WaitingRequests getOrCreateWaitingRequests() {
+        return getOrCreateState().getOrCreateWaitingRequests();
+    }
+
+    private DeliveryState getOrCreateState() {
+        if (deliveryState == null) {
+            deliveryState = new DeliveryState(retention, seed, clock);
+        }
+        return deliveryState;
+    }
+
+    /** Returns the outbox, or null if the entity has never had an outgoing message. */
+    public @Nullable Outbox outbox() {
+        return deliveryState == null ? null : deliveryState.outbox();
+    }
+
+    /** Returns the record of handled incoming messages, or null if there has never been one. */
+    public @Nullable Inbox inbox() {
+        return deliveryState == null ? null : deliveryState.inbox();
+    }
+
+    /** Returns the stored reminders, or null if the entity has never had any. */
+    public @Nullable Reminders reminders() {
+        return deliveryState == null ? null : deliveryState.reminders();
+    }
+
+    /** Returns the delivery progress and backoff to hand to the next instance, or null if there is none. */
+    public @Nullable RetryState retryState() {
+        RetryState state = deliveryState == null ? null : deliveryState.retryState();
+        return state == null || state.isEmpty() ? null : state;
+    }
+
+    /** Applies the retry state of the previous instance, after recovery. */
+    public void restoreRetryState(@Nullable RetryState previous) {
+        if (deliveryState != null && previous != null) {
+            deliveryState.restoreRetryState(previous);
+        }
+    }
+
+    /** Returns the number of entries that a snapshot of the delivery state would contain. */
+    public int size() {
+        return deliveryState == null ? 0 : deliveryState.entryCount();
+    }
+
+    /** Returns the whole committed delivery state, to be stored with a state or a snapshot. */
+    public DeliveryRecord snapshot() {
+        return deliveryState == null ? DeliveryRecord.EMPTY : deliveryState.toFullRecord();
+    }
+
+    /** Returns the whole delivery state as it will be after the pending write commits. */
+    public DeliveryRecord snapshotAfterPendingWrite() {
+        if (pendingChanges.isEmpty()) {
+            return snapshot();
+        }
+        DeliveryState next = new DeliveryState(retention, seed, clock);
+        next.apply(snapshot());
+        next.apply(pendingChanges);
+        return next.toFullRecord();
+    }
+}

@@ -1,0 +1,151 @@
+package dev.muster.entities.deferred;
+
+import dev.muster.entities.behavior.BehaviorOutput;
+import dev.muster.entities.behavior.DeferredReplyQueue;
+import dev.muster.entities.behavior.DeliveryTracker;
+import dev.muster.entities.entity.EntityFeature;
+import dev.muster.entities.entity.EntityInstance;
+import dev.muster.entities.entity.EntityMailbox;
+import dev.muster.entities.entity.FeatureInput;
+import dev.muster.entities.entity.RequestAdmission;
+import dev.muster.entities.entity.RequestTurn;
+import dev.muster.entities.entity.Turn;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.keyed.KeyedRequestId;
+import dev.muster.entities.keyed.ParkedRequest;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.Cancellable;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the requests whose replies one entity instance has deferred: {@link DeferredAsks} without a key, and
+ * {@link ParkedRequests} with one. Not thread safe.
+ */
+public final class DeferredReplies implements EntityFeature {
+    public static final Type TYPE = new Type(
+            subject -> subject instanceof BehaviorOutput.DeferReply || subject instanceof RequestAdmission.Resumed,
+            DeferredReplies::new);
+
+    private final EntityMailbox mailbox;
+    private final DeferredAsks asks;
+    private final ParkedRequests parked;
+
+    /** These reject callers at their deadline. The entity's own timers are held while an erased entity is dormant. */
+    private final Map<DeferredReplyQueue, Cancellable> deadlineTimers = new LinkedHashMap<>();
+
+    /** Null unless a message has asked for an erasure, and the state has not changed since. */
+    private @Nullable FirstRun firstRun;
+
+    /**
+     * The replies that an erasing message gave before its sender confirmed it. The erasure sends those that the second
+     * run does not replace, because the first may have dropped the entity's reference to their queue.
+     */
+    private record FirstRun(KeyedRequestId message, List<Runnable> replies) {}
+
+    private DeferredReplies(EntityInstance instance) {
+        this.mailbox = instance.mailbox();
+        this.asks = new DeferredAsks(instance.behavior());
+        this.parked = new ParkedRequests(mailbox, instance.behavior(), instance.typeContext());
+    }
+
+    @Override
+    public void perform(BehaviorOutput output, Turn turn) {
+        if (output instanceof BehaviorOutput.DeferReply deferral && turn instanceof RequestTurn request) {
+            RequestDelivery delivery = request.delivery();
+            if (delivery.key() == null) {
+                asks.add(deferral.replies(), delivery, request.requestType(), request.hasStartedWork());
+            } else {
+                parked.add(deferral.replies(), delivery, request.requestType());
+            }
+            rejectCallersAtDeadline(deferral.replies());
+        }
+    }
+
+    private void rejectCallersAtDeadline(DeferredReplyQueue queue) {
+        Duration delay = queue.rejectCallersAtDeadline();
+        if (delay == null) {
+            return;
+        }
+        FeatureInput check = instance -> {
+            if (deadlineTimers.containsKey(queue)) {
+                rejectCallersAtDeadline(queue);
+            }
+        };
+        Cancellable replaced = deadlineTimers.put(queue, mailbox.tellAfter(delay, check));
+        if (replaced != null) {
+            replaced.cancel();
+        }
+    }
+
+    @Override
+    public void receive(Object work) {
+        RequestAdmission.Resumed resumed = (RequestAdmission.Resumed) work;
+        parked.resume(resumed.reply(), resumed.delivery());
+    }
+
+    @Override
+    public @Nullable ParkedRequest findParked(KeyedRequestId id) {
+        return parked.find(id);
+    }
+
+    @Override
+    public void prepareWrite(Turn turn, DeliveryTracker tracker) {
+        if (turn.effect() instanceof BehaviorOutput.Erase) {
+            parked.requireErasable();
+            FirstRun first = firstRun;
+            if (first != null && first.message().equals(turn.keyedId())) {
+                turn.whenStored(() -> first.replies().forEach(Runnable::run));
+            }
+        } else {
+            firstRun = turn.effect() instanceof BehaviorOutput.StoreDeliveryState ? firstRun : null;
+            parked.addRepliesTo(turn, tracker);
+        }
+    }
+
+    @Override
+    public void onDiscarded(Turn turn) {
+        if (turn instanceof RequestTurn request && request.needsConfirmation()) {
+            firstRun = new FirstRun(
+                    Objects.requireNonNull(turn.keyedId()),
+                    Stream.concat(asks.copyUnsentReplies(), parked.copyUnsentReplies())
+                            .toList());
+            asks.requeueUnsentReplies();
+        } else {
+            asks.returnUnsentReplies();
+        }
+        parked.onEffectsDiscarded(turn);
+    }
+
+    @Override
+    public void onErased() {
+        parked.onErased();
+    }
+
+    @Override
+    public boolean needs(Need need) {
+        return switch (need) {
+            case RECENT_USE, SUBSCRIPTION, EVICTION, SAME_INSTANCE -> false;
+            case REPLY -> asks.hasPending() || parked.isAwaited();
+            case RESIDENCE -> parked.isAwaited();
+            case HAND_OFF_DELAY -> parked.shouldAwaitPipe();
+            case WRITE -> parked.hasRepliesToStore();
+            case OWN_COMMIT -> parked.hasUnsentReplies();
+            // A value that other callers are about to get may be a part of a mutable state.
+            case END_OF_GROUP -> asks.hasUnsentReplies() || parked.hasUnsentReplies();
+        };
+    }
+
+    @Override
+    public boolean close() {
+        deadlineTimers.values().forEach(Cancellable::cancel);
+        deadlineTimers.clear();
+        asks.close();
+        parked.close();
+        return false;
+    }
+}

@@ -1,0 +1,484 @@
+package dev.muster.entities.deferred;
+
+import dev.muster.entities.behavior.BehaviorOutput;
+import dev.muster.entities.behavior.DeferredReplyQueue;
+import dev.muster.entities.behavior.DeliveryTracker;
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.behavior.WriteBlockedException;
+import dev.muster.entities.delivery.DeliveryEntry;
+import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.entities.delivery.StoredReply;
+import dev.muster.entities.entity.EntityMailbox;
+import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entities.entity.FeatureInput;
+import dev.muster.entities.entity.ReleaseGate;
+import dev.muster.entities.entity.Turn;
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.ExpiringAsk;
+import dev.muster.entities.foundation.request.FailureCodec;
+import dev.muster.entities.foundation.request.FailureCodec.ReturnCause;
+import dev.muster.entities.foundation.request.IdempotencyKey;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.keyed.KeyedRequestId;
+import dev.muster.entities.keyed.KeyedRequests;
+import dev.muster.entities.keyed.KeyedRequests.Original;
+import dev.muster.entities.keyed.ParkedRequest;
+import dev.muster.entities.keyed.RecentOutcomes;
+import dev.muster.entities.keyed.UnstoredReplies;
+import dev.muster.entities.pipe.PipesAndTimers;
+import dev.muster.entityapi.codec.WireNames;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keyed requests and stored messages whose replies one entity instance has deferred. Senders resend them every
+ * few seconds, and each copy joins the parked request instead of running the handler.
+ *
+ * <p>A reply is sent once it is both <em>released</em>, because the code that gave it has succeeded, and stored. It is
+ * stored with the write of the handler that gave it. If there is no such write, as in {@code thenRun}, the activation
+ * starts one before its next input. From then on the delivery state answers further copies.
+ *
+ * <p>Not thread safe, except for {@link #isAwaited}: the instance owns it.
+ */
+final class ParkedRequests {
+    /** The oldest copy beyond this number is dropped. If its sender still waits, it sends another one. */
+    private static final int MAX_COPIES = 16;
+
+    /** Further replies are left to the next write. */
+    private static final int MAX_REPLY_BYTES_PER_WRITE = 1 << 20;
+
+    private final EntityMailbox mailbox;
+    private final EntityBehavior behavior;
+    private final EntityTypeContext typeContext;
+
+    /** The requests by {@link KeyedRequestId#source}, oldest first. An outbox sends one message at a time. */
+    private final Map<Object, Parked> bySource = new LinkedHashMap<>();
+
+    /** The requests that have a reply which has not been sent. */
+    private final Set<Parked> answered = new LinkedHashSet<>();
+
+    /** The requests whose reply was taken back, each with the identity of the postponed input that had given it. */
+    private final Map<Parked, @Nullable Object> requeued = new LinkedHashMap<>();
+
+    private long lastCopyNanos;
+
+    /** When an erasure first had to wait for a call; null if none has. */
+    private @Nullable Long erasureBlockedNanos;
+
+    ParkedRequests(EntityMailbox mailbox, EntityBehavior behavior, EntityTypeContext typeContext) {
+        this.mailbox = mailbox;
+        this.behavior = behavior;
+        this.typeContext = typeContext;
+    }
+
+    private boolean isCallRunning() {
+        PipesAndTimers pipes = mailbox.findFeature(PipesAndTimers.class);
+        return pipes != null && pipes.hasParkedCall();
+    }
+
+    /** The next owner would repeat the call. The wait is short, because it holds up the whole shard. */
+    boolean shouldAwaitPipe() {
+        PipesAndTimers pipes = mailbox.findFeature(PipesAndTimers.class);
+        return mailbox.shard().isStopping()
+                && pipes != null
+                && pipes.hasStartedParkedPipe()
+                && behavior.hasPendingPipes()
+                && isAwaited()
+                && mailbox.shard().stoppingForNanos() < mailbox.shard().graceNanos();
+    }
+
+    void add(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
+        queue.addKeyed(register(new Parked(Original.of(delivery, requestType), queue), delivery));
+    }
+
+    /** Parks a request with the reply that an earlier instance gave, so that the next write stores it. */
+    void resume(UnstoredReplies.Entry unstored, RequestDelivery delivery) {
+        Parked parked = register(new Parked(unstored.original(), new DeferredReplyQueue()), delivery);
+        parked.setReply(null, unstored.reply());
+        parked.release();
+    }
+
+    private Parked register(Parked parked, RequestDelivery delivery) {
+        Parked replaced = bySource.get(parked.original.id().source());
+        if (replaced != null) {
+            replaced.returnForRetry(ReturnCause.SUPERSEDED);
+        } else if (bySource.size() >= DeferredReplyQueue.MAX_KEYED) {
+            bySource.values().stream()
+                    .filter(Parked::isGone)
+                    .findFirst()
+                    .orElseGet(() -> bySource.values().iterator().next())
+                    .failOverloaded();
+        }
+        bySource.put(parked.original.id().source(), parked);
+        parked.join(delivery);
+        return parked;
+    }
+
+    @Nullable
+    ParkedRequest find(KeyedRequestId id) {
+        return bySource.get(id.source());
+    }
+
+    /** Returns whether a sender is still resending a parked request. Thread safe; the result may be stale. */
+    boolean isAwaited() {
+        return !bySource.isEmpty() && !isLongAgo(lastCopyNanos);
+    }
+
+    private boolean isLongAgo(long nanos) {
+        return mailbox.platform().nanoTime() - nanos > KeyedRequestId.MAX_RESEND_INTERVAL.toNanos();
+    }
+
+    /**
+     * Throws if an erasure should wait for a running call, whose result it would drop. It waits briefly, except for a
+     * stored message, whose sender cannot give up. Even then the wait is brief if the erasing handler has a
+     * {@code thenRun} action, which may be what ends the call.
+     */
+    void requireErasable() {
+        if (!hasUnansweredCall()) {
+            return;
+        }
+        if (erasureBlockedNanos == null || isLongAgo(erasureBlockedNanos)) {
+            erasureBlockedNanos = mailbox.platform().nanoTime();
+        }
+        long endNanos = erasureBlockedNanos + mailbox.shard().graceNanos();
+        boolean mayEndCall = behavior.hasAfterCommitActions();
+        BooleanSupplier isOver = () -> !hasUnansweredCall()
+                || (mailbox.platform().nanoTime() - endNanos >= 0 && (mayEndCall || !hasUnansweredMessage()));
+        if (!isOver.getAsBoolean()) {
+            throw new WriteBlockedException("a parked request is waiting for its pipe", true, isOver);
+        }
+    }
+
+    private boolean hasUnansweredMessage() {
+        return bySource.values().stream()
+                .anyMatch(parked -> parked.original.key() instanceof OutboxMessageKey && !answered.contains(parked));
+    }
+
+    private boolean hasUnansweredCall() {
+        return isCallRunning() && isAwaited() && answered.size() < bySource.size();
+    }
+
+    boolean hasUnsentReplies() {
+        return !answered.isEmpty();
+    }
+
+    boolean hasRepliesToStore() {
+        return !answered.isEmpty() && answered.stream().anyMatch(Parked::isStorable);
+    }
+
+    /** Adds the replies that have been given to the write that the tracker has prepared. */
+    void addRepliesTo(Turn turn, DeliveryTracker tracker) {
+        setRewritten(turn, !(turn.effect() instanceof BehaviorOutput.StoreDeliveryState));
+        List<Parked> inWrite = new ArrayList<>();
+        List<StoredReply> replies = new ArrayList<>();
+        List<DeliveryEntry> messages = new ArrayList<>();
+        long bytes = 0;
+        for (Parked parked : answered) {
+            if (bytes < MAX_REPLY_BYTES_PER_WRITE && parked.isStorable()) {
+                EncodedReply reply = parked.encodeReply();
+                bytes += reply.value().size() + reply.text().length();
+                inWrite.add(parked);
+                if (parked.original.key() instanceof IdempotencyKey key) {
+                    replies.add(new StoredReply(
+                            key,
+                            WireNames.nameOf(parked.original.requestType()),
+                            mailbox.platform().currentTimeMillis(),
+                            reply));
+                } else if (parked.original.key() instanceof OutboxMessageKey key) {
+                    messages.add(new HandledMessage(key.origin(), key.number(), reply));
+                }
+            }
+        }
+        if (!inWrite.isEmpty()) {
+            tracker.addToPendingWrite(replies, messages);
+            turn.whenStored(() -> inWrite.forEach(Parked::onStored));
+        }
+    }
+
+    /**
+     * Sends the replies that the erasing handler has given, because an erased entity stores nothing. While a call is
+     * running, the other requests fail with an unknown outcome, because the new entity would repeat their work.
+     */
+    void onErased() {
+        answered.stream().filter(parked -> parked.isReleased).toList().forEach(Parked::sendReply);
+        if (isCallRunning()) {
+            String text =
+                    mailbox.label() + " was erased while a call for this request was running; its outcome is unknown";
+            for (Parked parked : List.copyOf(bySource.values())) {
+                // An outbox resends a message until it is answered.
+                parked.failForGood(
+                        parked.original.key() instanceof OutboxMessageKey
+                                ? FailureCodec.rejected(FailureCodec.RECEIVER_ERASED, text, true)
+                                : EncodedReply.failure(ReplyStatus.ENTITY_FAILED, text));
+            }
+        }
+    }
+
+    /** Returns an action for each unreleased reply, which sends it unless its request has got another one by then. */
+    Stream<Runnable> copyUnsentReplies() {
+        return answered.stream().filter(parked -> !parked.isReleased).map(Parked::copyReply);
+    }
+
+    /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
+    void onEffectsDiscarded(Turn turn) {
+        answered.stream().filter(parked -> !parked.isReleased).toList().forEach(parked -> parked.requeue(turn));
+        setRewritten(turn, false);
+    }
+
+    private void setRewritten(Turn turn, boolean isRewritten) {
+        Object identity = requeued.isEmpty() ? null : identityOf(turn);
+        requeued.forEach((parked, postponed) -> {
+            if (identity != null && identity.equals(postponed)) {
+                parked.isRewritten = isRewritten;
+            }
+        });
+    }
+
+    private static @Nullable Object identityOf(Turn turn) {
+        KeyedRequestId id = turn.keyedId();
+        return id == null ? turn.input() : id;
+    }
+
+    /**
+     * Returns the requests to their senders for a retry, because the instance is stopping. While a call is unfinished, one
+     * with an idempotency key fails instead, because the next instance would repeat the call. That failure becomes its reply.
+     */
+    void close() {
+        answered.stream()
+                .filter(parked -> parked.isReleased)
+                .forEach(given -> given.keepForNextInstance(given.encodeReply()));
+        PipesAndTimers pipes = mailbox.findFeature(PipesAndTimers.class);
+        if (pipes != null && pipes.hasUnfinishedParkedCall() && !behavior.resumesOwnWork()) {
+            EncodedReply failure = EncodedReply.failure(
+                    ReplyStatus.ENTITY_FAILED,
+                    mailbox.label()
+                            + " stopped while a call for this request was running; its outcome is unknown, and the"
+                            + " request does not run again under this key");
+            for (Parked parked : List.copyOf(bySource.values())) {
+                if (parked.original.key() instanceof IdempotencyKey && !parked.isReleased) {
+                    parked.keepForNextInstance(failure);
+                    parked.failForGood(failure);
+                }
+            }
+        }
+        List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry(ReturnCause.STOPPED));
+    }
+
+    private final class Parked implements DeferredReplyQueue.Caller, ParkedRequest {
+        private final Original original;
+        private final DeferredReplyQueue queue;
+
+        /** Empty once the request has ended. */
+        private final Deque<RequestDelivery> copies = new ArrayDeque<>(2);
+
+        private @Nullable Object value;
+        private @Nullable EncodedReply encodedReply;
+        private boolean isReleased;
+        private boolean isStored;
+
+        /** Whether the postponed handler that had replied has run again, and has written without replying. */
+        private boolean isRewritten;
+
+        private long requeuedNanos;
+
+        /** Whether the sender has discarded this message. Its reply must not replace a later one in the inbox. */
+        private boolean isSuperseded;
+
+        Parked(Original original, DeferredReplyQueue queue) {
+            this.original = original;
+            this.queue = queue;
+        }
+
+        @Override
+        public Original original() {
+            return original;
+        }
+
+        @Override
+        public void onCopy(RequestDelivery copy, KeyedRequests.Verdict verdict) {
+            if (verdict == KeyedRequests.Action.JOIN_PARKED) {
+                join(copy);
+            }
+            if (copy.key() instanceof OutboxMessageKey later
+                    && later.number() > original.id().number()) {
+                isSuperseded = true;
+            } else if (requeued.containsKey(this) && canBeHandledAnew()) {
+                returnForRetry(ReturnCause.WRITE_DISCARDED);
+            }
+        }
+
+        void join(RequestDelivery delivery) {
+            copies.removeIf(
+                    copy -> copy.replyTo().isFinished() || copy.replyTo().remainingMillis() == 0);
+            if (copies.size() == MAX_COPIES) {
+                copies.remove();
+            }
+            copies.add(delivery.withoutContent());
+            lastCopyNanos = mailbox.platform().nanoTime();
+        }
+
+        @Override
+        public void reply(@Nullable Object reply) {
+            complete(reply, null);
+        }
+
+        @Override
+        public void reject(BehaviorOutput.Reject rejection) {
+            complete(null, rejection.toReply());
+        }
+
+        @Override
+        public void failOverloaded() {
+            send(FailureCodec.evicted(mailbox.label(), DeferredReplyQueue.MAX_KEYED, true));
+        }
+
+        @Override
+        public void abandon(EncodedReply failure) {
+            send(failure);
+        }
+
+        @Override
+        public @Nullable ExpiringAsk ask() {
+            return copies.isEmpty() ? null : copies.getLast().expiringAsk();
+        }
+
+        @Override
+        public boolean isGone() {
+            ExpiringAsk ask = ask();
+            return ask != null && ask.hasExpired();
+        }
+
+        private void complete(@Nullable Object reply, @Nullable EncodedReply rejection) {
+            if (behavior.tryDeferSend(this::release)) {
+                setReply(reply, rejection);
+            } else {
+                mailbox.tell((FeatureInput) instance -> {
+                    setReply(reply, rejection);
+                    release();
+                });
+            }
+        }
+
+        private void setReply(@Nullable Object reply, @Nullable EncodedReply encoded) {
+            if (!copies.isEmpty()) {
+                value = reply;
+                encodedReply = encoded;
+                requeued.remove(this);
+                answered.add(this);
+            }
+        }
+
+        void onStored() {
+            isStored = true;
+            if (isReleased) {
+                sendReply();
+            }
+        }
+
+        private void release() {
+            if (copies.isEmpty()) {
+                return;
+            }
+            isReleased = true;
+            if (isStored || isSuperseded || encodeReply().status() == ReplyStatus.UNSERIALIZABLE) {
+                sendReply();
+            }
+        }
+
+        /**
+         * Returns whether to give up on a reply that was taken back, because the postponed handler may have dropped its
+         * reference to the queue.
+         */
+        boolean canBeHandledAnew() {
+            return !isCallRunning() && (isRewritten || isLongAgo(requeuedNanos));
+        }
+
+        Runnable copyReply() {
+            EncodedReply reply = encodeReply();
+            return () -> {
+                if (requeued.containsKey(this)) {
+                    setReply(null, reply);
+                    sendReply();
+                }
+            };
+        }
+
+        void keepForNextInstance(EncodedReply reply) {
+            mailbox.shard()
+                    .unstoredReplies()
+                    .add(new UnstoredReplies.Entry(
+                            original, reply, copies.getLast().withReplyTo(ReplyTo.IGNORE)));
+        }
+
+        void failForGood(EncodedReply failure) {
+            mailbox.shareOutcome(copies.getLast(), original.requestType(), failure)
+                    .makeFinal();
+            send(failure);
+        }
+
+        void requeue(Turn turn) {
+            answered.remove(this);
+            requeued.put(this, identityOf(turn));
+            isRewritten = false;
+            requeuedNanos = mailbox.platform().nanoTime();
+            queue.addKeyed(this);
+        }
+
+        EncodedReply encodeReply() {
+            if (encodedReply == null) {
+                encodedReply = typeContext.encodeReply(original.requestType(), value);
+                value = null;
+            }
+            return encodedReply;
+        }
+
+        /** A reply that another release could not read waits for the end of the rollout. */
+        boolean isStorable() {
+            return !isStored
+                    && !isSuperseded
+                    && encodeReply().status() != ReplyStatus.UNSERIALIZABLE
+                    && ReleaseGate.isReadableReply(typeContext, original.requestType(), encodeReply());
+        }
+
+        void sendReply() {
+            if (copies.isEmpty()) {
+                return;
+            }
+            RequestDelivery latest = copies.getLast();
+            if (!isStored || (original.key() instanceof IdempotencyKey && !RecentOutcomes.isAwaited(latest))) {
+                mailbox.shareOutcome(latest, original.requestType(), encodeReply());
+            }
+            send(encodeReply());
+        }
+
+        void send(EncodedReply reply) {
+            end().forEach(copy -> copy.replyTo().replyEncoded(reply));
+        }
+
+        void returnForRetry(ReturnCause cause) {
+            end().forEach(copy -> copy.replyTo().requestRetry(copy, FailureCodec.returnText(copy, cause)));
+        }
+
+        private List<RequestDelivery> end() {
+            bySource.remove(original.id().source(), this);
+            answered.remove(this);
+            requeued.remove(this);
+            queue.removeKeyed(this);
+            List<RequestDelivery> waiting = List.copyOf(copies);
+            copies.clear();
+            return waiting;
+        }
+    }
+}

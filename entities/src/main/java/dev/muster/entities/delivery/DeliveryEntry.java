@@ -1,0 +1,200 @@
+package dev.muster.entities.delivery;
+
+import dev.muster.entities.foundation.observation.TraceContext;
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.sharding.RequestContext;
+import org.jspecify.annotations.Nullable;
+
+/** One stored change to an entity's outbox, inbox, reminders or archive of replies. */
+public sealed interface DeliveryEntry {
+    /**
+     * Returns a copy with the given {@link TraceContext} if this entry leads to a request, and otherwise this entry.
+     */
+    default DeliveryEntry withTraceContext(String traceContext) {
+        return this;
+    }
+
+    /** Returns the context that is stored with this entry. */
+    default RequestContext context() {
+        return RequestContext.empty();
+    }
+
+    /** Returns a copy with a request context if this kind of entry has one, and otherwise this entry. */
+    default DeliveryEntry withContext(RequestContext newContext) {
+        return this;
+    }
+
+    /** The context of the request that started a process, in which all its steps run. */
+    record ProcessContext(RequestContext context) implements DeliveryEntry {}
+
+    /**
+     * Identifies the entity's current generation, which lasts until it is erased. Receivers deduplicate messages per
+     * generation.
+     *
+     * @param id distinguishes this generation from earlier ones with the same entity id
+     * @param lastMessageNumber the highest message number used in this generation
+     */
+    record Generation(long id, long lastMessageNumber) implements DeliveryEntry {}
+
+    /**
+     * An outbox message, which is resent until the receiver replies.
+     *
+     * @param number higher than that of every earlier message; approximately the time in microseconds
+     * @param tag a label by which the sending entity recognizes the message; may be empty
+     * @param trace the message's {@link TraceContext}
+     */
+    record OutgoingMessage(
+            long number, EntityName to, EncodedValue message, String tag, String trace, RequestContext context)
+            implements DeliveryEntry {
+        /** Creates a message without a trace or a request context. */
+        public OutgoingMessage(long number, EntityName to, EncodedValue message, String tag) {
+            this(number, to, message, tag, TraceContext.NONE, RequestContext.empty());
+        }
+
+        @Override
+        public OutgoingMessage withTraceContext(String traceContext) {
+            return new OutgoingMessage(number, to, message, tag, traceContext, context);
+        }
+
+        @Override
+        public OutgoingMessage withContext(RequestContext newContext) {
+            return new OutgoingMessage(number, to, message, tag, trace, newContext);
+        }
+    }
+
+    /** Removes a message from the outbox, because its reply has arrived and the effects of that reply are stored. */
+    record MessageSettled(long number) implements DeliveryEntry {}
+
+    /** Records that the receiver of a message is about to be erased by it; see {@link Outbox}. */
+    record MessageErases(long number) implements DeliveryEntry {}
+
+    /**
+     * Records in the inbox that a message was handled, which implies that all earlier messages from the same sender
+     * were too.
+     */
+    record HandledMessage(OutboxMessageKey.Origin origin, long number, EncodedReply answer) implements DeliveryEntry {
+        /**
+         * Returns the record of a message that has taken effect but has no reply yet. It delays an erasure like any
+         * other. A copy reaches the handler again, and an earlier release would ask the sender to retry.
+         */
+        public static HandledMessage deferred(OutboxMessageKey key) {
+            return new HandledMessage(
+                    key.origin(), key.number(), EncodedReply.failure(ReplyStatus.NOT_YET, "the reply is deferred"));
+        }
+
+        /** Returns the deferred record of a message that waits for its sender to confirm that it erases this entity. */
+        public static HandledMessage erasing(OutboxMessageKey key) {
+            return new HandledMessage(
+                    key.origin(),
+                    key.number(),
+                    new EncodedReply(ReplyStatus.NOT_YET, "the erasure is unconfirmed", new Cbor(new byte[1])));
+        }
+
+        public boolean isDeferred() {
+            return answer.status() == ReplyStatus.NOT_YET;
+        }
+
+        public boolean isErasing() {
+            return isDeferred() && answer.value().size() > 0;
+        }
+    }
+
+    /** Removes a sender from the inbox, because it has confirmed that it will not resend its last message. */
+    record SenderEvicted(OutboxMessageKey.Origin origin) implements DeliveryEntry {}
+
+    /** The highest number of any message that was evicted from the inbox. */
+    record EvictionWatermark(long number) implements DeliveryEntry {}
+
+    /**
+     * Schedules a request from the entity to itself, replacing any reminder with the same name.
+     *
+     * @param dueMillis the time at which it fires, in epoch milliseconds
+     * @param recurrence the stored form of a {@link Recurrence}, or empty if the reminder fires only once
+     * @param trace the reminder's {@link TraceContext}
+     */
+    record Reminder(
+            String name, long dueMillis, EncodedValue request, String recurrence, String trace, RequestContext context)
+            implements DeliveryEntry {
+        /** Creates a reminder without a trace or a request context. */
+        public Reminder(String name, long dueMillis, EncodedValue request, String recurrence) {
+            this(name, dueMillis, request, recurrence, TraceContext.NONE, RequestContext.empty());
+        }
+
+        @Override
+        public Reminder withTraceContext(String traceContext) {
+            return new Reminder(name, dueMillis, request, recurrence, traceContext, context);
+        }
+
+        @Override
+        public Reminder withContext(RequestContext newContext) {
+            return new Reminder(name, dueMillis, request, recurrence, trace, newContext);
+        }
+    }
+
+    /**
+     * Records how far the entity's replies have been archived; see {@link StoredReplies}.
+     *
+     * @param lostBeforeMillis an unmarked key that was first tried before this time may be neither stored nor archived
+     * @param head null if there is no archive
+     * @param lastKey with {@code lastRepliedAtMillis}, identifies the newest reply that is archived; empty for none
+     */
+    record RepliesArchived(long lostBeforeMillis, @Nullable ArchiveHead head, String lastKey, long lastRepliedAtMillis)
+            implements DeliveryEntry {
+        public static RepliesArchived of(
+                long lostBeforeMillis, @Nullable ArchiveHead head, @Nullable StoredReply last) {
+            return last == null
+                    ? new RepliesArchived(lostBeforeMillis, head, "", 0)
+                    : new RepliesArchived(lostBeforeMillis, head, last.key().text(), last.repliedAtMillis());
+        }
+    }
+
+    /** Makes the results of all earlier instances' pipes obsolete, because the entity was erased. */
+    record PipeEpoch(long number) implements DeliveryEntry {}
+
+    /** Makes the results of earlier instances' pipes from one call site obsolete; see {@link RestartedPipes}. */
+    record PipeRestarted(long site, long mark) implements DeliveryEntry {}
+
+    /**
+     * Adds, changes or removes one of the {@link WaitingRequests}.
+     *
+     * @param number its position in their order
+     * @param id a hash that identifies the request
+     * @param expiresAtMillis the time after which the request no longer comes, or 0 to remove it
+     * @param isOvertaken whether a later request has written
+     * @param sentAsks the asks that its handler has sent and their replies, in ASCII; empty if there are none
+     */
+    record WaitingRequest(long number, long id, long expiresAtMillis, boolean isOvertaken, String sentAsks)
+            implements DeliveryEntry {
+        public WaitingRequest(long number, long id, long expiresAtMillis, boolean isOvertaken) {
+            this(number, id, expiresAtMillis, isOvertaken, "");
+        }
+
+        public WaitingRequest ended() {
+            return new WaitingRequest(number, 0, 0, false);
+        }
+
+        WaitingRequest renewed(long newExpiryMillis) {
+            return new WaitingRequest(number, id, newExpiryMillis, isOvertaken, sentAsks);
+        }
+
+        WaitingRequest overtaken() {
+            return new WaitingRequest(number, id, expiresAtMillis, true, sentAsks);
+        }
+
+        WaitingRequest withSentAsks(String asks) {
+            return new WaitingRequest(number, id, expiresAtMillis, isOvertaken, asks);
+        }
+
+        boolean hasEnded() {
+            return expiresAtMillis == 0;
+        }
+    }
+
+    /** Removes a reminder that has fired for the last time or was canceled. */
+    record ReminderRemoved(String name) implements DeliveryEntry {}
+}

@@ -1,0 +1,457 @@
+package dev.muster.entities.delivery;
+
+import dev.muster.entities.delivery.DeliveryEntry.Generation;
+import dev.muster.entities.delivery.DeliveryEntry.MessageErases;
+import dev.muster.entities.delivery.DeliveryEntry.MessageSettled;
+import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.entities.delivery.RetryState.FailedMessage;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.InboxNotice.Challenge;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.membership.retry.Backoff;
+import dev.muster.membership.wire.Pure;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The transactional outbox of one entity: the messages that it has stored for other entities. Each message is resent
+ * until the receiver replies. Only one message per receiver is in flight at a time, which preserves their order. A
+ * message is <em>settled</em> once a later write has recorded its reply; after that it is never sent again.
+ *
+ * <pre>
+ *   stored: WAITING --send--&gt; IN FLIGHT --reply--&gt; REPLIED --{@link MessageSettled} is stored--&gt; removed
+ *              ^                  |
+ *              +-- failure, after a backoff
+ * </pre>
+ *
+ * <p>An erasure also removes the record of the message that has caused it, so the sender keeps one instead. The
+ * receiver first stores the message as unanswered, which keeps anything else from erasing it, and issues the
+ * {@link Challenge#ERASURE_TOKEN}. The sender stores {@link MessageErases} and returns that token. A receiver that no
+ * longer knows such a message can only have been erased by it.
+ *
+ * <p>Not thread safe; a {@link DeliveryState} owns it.
+ */
+@Pure
+public final class Outbox {
+    /** The highest possible limit on the number of unanswered messages per entity. */
+    public static final int MAX_MESSAGES = 10_000;
+
+    /**
+     * The approximate size limit of an outbox whose message limit is {@link #MAX_MESSAGES}; smaller outboxes scale it
+     * down. A write to an empty outbox may exceed it.
+     */
+    static final int MAX_BYTES = 8 << 20;
+
+    /** The maximum number of messages that one entity has in flight at the same time. */
+    private static final int MAX_IN_FLIGHT = 256;
+
+    /** Work that is exempt from the limit is throttled once the outbox is this many times over it. */
+    private static final int OVERFLOW_FACTOR = 4;
+
+    private static final long OVERFLOW_INTERVAL_MILLIS = 1000;
+
+    private static final Backoff BACKOFF = Backoff.between(Duration.ofMillis(100), Duration.ofMinutes(1));
+
+    private final int messageLimit;
+    private Generation generation = new Generation(0, 0);
+    private final SortedMap<Long, OutgoingMessage> unsettled = new TreeMap<>();
+    private final Map<EntityName, ReceiverQueue> queuesByReceiver = new HashMap<>();
+    /** The queues whose first message can be sent now. */
+    private final Deque<ReceiverQueue> readyQueues = new ArrayDeque<>();
+    /** The queues that are backing off after a failure, ordered by their retry time. */
+    private final PriorityQueue<ReceiverQueue> backingOffQueues =
+            new PriorityQueue<>((left, right) -> Long.signum(left.retryAtNanos - right.retryAtNanos));
+
+    private int inFlightCount;
+    private long totalBytes;
+    /** The earliest time at which another write may exceed the overflow limit. Every reply resets it. */
+    private long nextOverflowMillis;
+    /** The numbers of the messages whose replies have arrived but are not stored yet. */
+    private final Set<Long> repliedNumbers = new TreeSet<>();
+
+    /** The unsettled messages that are about to erase their receivers, or have done so. */
+    private final Set<Long> erasingNumbers = new TreeSet<>();
+
+    /**
+     * The messages for one receiver. A queue is always ready, backing off or in flight, and is removed when it becomes
+     * empty.
+     */
+    private static final class ReceiverQueue {
+        private final Deque<OutgoingMessage> messages = new ArrayDeque<>();
+        private boolean isInFlight;
+        private int failures;
+        private long retryAtNanos;
+        private long challengeToken;
+        /** The {@linkplain ErasureDeadlockProbes deadlock probes} that came with the last failure. */
+        private List<Long> probes = List.of();
+    }
+
+    Outbox(int messageLimit) {
+        this.messageLimit = messageLimit;
+    }
+
+    /** Applies a stored entry. */
+    void apply(DeliveryEntry entry) {
+        if (entry instanceof Generation newGeneration) {
+            generation = newGeneration;
+        } else if (entry instanceof OutgoingMessage message) {
+            generation = new Generation(generation.id(), Math.max(generation.lastMessageNumber(), message.number()));
+            unsettled.put(message.number(), message);
+            totalBytes += estimatedBytesOf(message);
+            enqueue(message);
+        } else if (entry instanceof MessageErases erasing && unsettled.containsKey(erasing.number())) {
+            erasingNumbers.add(erasing.number());
+        } else if (entry instanceof MessageSettled settled) {
+            erasingNumbers.remove(settled.number());
+            repliedNumbers.remove(settled.number());
+            OutgoingMessage message = unsettled.remove(settled.number());
+            if (message != null) {
+                totalBytes -= estimatedBytesOf(message);
+                dequeue(message);
+            }
+        }
+        assert isConsistent();
+    }
+
+    /** Each queue is in exactly one state, and only an unsettled message can have a reply. */
+    private boolean isConsistent() {
+        return readyQueues.size() + backingOffQueues.size() + inFlightCount == queuesByReceiver.size()
+                && unansweredCount() >= queuesByReceiver.size();
+    }
+
+    private static long estimatedBytesOf(OutgoingMessage message) {
+        return 100L + message.message().cbor().size();
+    }
+
+    /** Returns whether a caller's request may add these messages. An empty outbox accepts messages of any size. */
+    public boolean hasRoomFor(List<OutgoingMessage> newMessages) {
+        return fitsWithinLimit(newMessages, 1);
+    }
+
+    /**
+     * Returns whether the handler of an incoming outbox message, a reminder, a timer or a pipe may add these messages.
+     * Such work may be needed to drain another outbox, so it is never blocked completely. Far beyond the limit, it is
+     * throttled to one write per reply received, or one per second.
+     */
+    public boolean acceptsOverflow(List<OutgoingMessage> newMessages, long nowMillis) {
+        return fitsWithinLimit(newMessages, OVERFLOW_FACTOR) || nowMillis >= nextOverflowMillis;
+    }
+
+    /** Records a write that {@link #acceptsOverflow} has allowed. */
+    public void recordOverflow(long nowMillis) {
+        nextOverflowMillis = nowMillis + OVERFLOW_INTERVAL_MILLIS;
+    }
+
+    /** Returns whether a message is waiting for a receiver that meets the condition. */
+    public boolean hasReceiver(Predicate<EntityName> condition) {
+        return queuesByReceiver.keySet().stream().anyMatch(condition);
+    }
+
+    private boolean fitsWithinLimit(List<OutgoingMessage> newMessages, int limitFactor) {
+        long maxMessages = (long) messageLimit * limitFactor;
+        return unansweredCount() == 0
+                || (unansweredCount() + newMessages.size() <= maxMessages
+                        && totalBytes
+                                        + newMessages.stream()
+                                                .mapToLong(Outbox::estimatedBytesOf)
+                                                .sum()
+                                <= MAX_BYTES * maxMessages / MAX_MESSAGES);
+    }
+
+    private void enqueue(OutgoingMessage message) {
+        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        if (queue == null) {
+            queue = new ReceiverQueue();
+            queuesByReceiver.put(message.to(), queue);
+            readyQueues.add(queue);
+        }
+        queue.messages.add(message);
+    }
+
+    /** Removes a delivered message from its receiver's queue and makes the next message ready to send. */
+    private void dequeue(OutgoingMessage message) {
+        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        if (queue == null || !queue.messages.remove(message)) {
+            return;
+        }
+        unscheduleQueue(queue);
+        queue.failures = 0;
+        queue.challengeToken = 0;
+        queue.probes = List.of();
+        nextOverflowMillis = 0;
+        if (queue.messages.isEmpty()) {
+            queuesByReceiver.remove(message.to());
+        } else {
+            readyQueues.add(queue);
+        }
+    }
+
+    /** Takes a queue out of its current state, whether that is in flight, backing off or ready. */
+    private void unscheduleQueue(ReceiverQueue queue) {
+        if (queue.isInFlight) {
+            queue.isInFlight = false;
+            inFlightCount--;
+        } else if (!backingOffQueues.remove(queue)) {
+            readyQueues.remove(queue);
+        }
+    }
+
+    /**
+     * Returns the first message of each queue that is ready or whose backoff has ended, and marks those messages as in
+     * flight.
+     */
+    public List<OutgoingMessage> takeMessagesToSend(long nowNanos) {
+        while (!backingOffQueues.isEmpty() && nowNanos - backingOffQueues.element().retryAtNanos >= 0) {
+            readyQueues.add(backingOffQueues.remove());
+        }
+        List<OutgoingMessage> taken = new ArrayList<>();
+        while (!readyQueues.isEmpty() && inFlightCount < MAX_IN_FLIGHT) {
+            ReceiverQueue queue = readyQueues.remove();
+            queue.isInFlight = true;
+            inFlightCount++;
+            taken.add(queue.messages.getFirst());
+        }
+        assert isConsistent();
+        return taken;
+    }
+
+    /** Returns the key by which the receiver deduplicates a message. */
+    public OutboxMessageKey deduplicationKeyOf(OutgoingMessage message, EntityName sender) {
+        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        return new OutboxMessageKey(
+                new OutboxMessageKey.Origin(sender, generation.id()),
+                message.number(),
+                erasingNumbers.contains(message.number())
+                        ? Challenge.ERASURE_TOKEN
+                        : queue == null ? 0 : queue.challengeToken);
+    }
+
+    public boolean hasMessagesInFlight() {
+        return inFlightCount > 0;
+    }
+
+    /** Returns the message with the given number if it is in flight, and otherwise null. */
+    public @Nullable OutgoingMessage findInFlight(long number) {
+        OutgoingMessage message = unsettled.get(number);
+        ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.to());
+        return queue != null && queue.isInFlight && queue.messages.getFirst().equals(message) ? message : null;
+    }
+
+    /** Returns the message with the given number if it is the next one for its receiver, and otherwise null. */
+    public @Nullable OutgoingMessage findFirstInQueue(long number) {
+        OutgoingMessage message = unsettled.get(number);
+        ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.to());
+        return queue != null && queue.messages.getFirst().number() == number ? message : null;
+    }
+
+    /** Returns the number of messages that wait behind the first one for a receiver. */
+    public int queuedBehindFirst(EntityName receiver) {
+        ReceiverQueue queue = queuesByReceiver.get(receiver);
+        return queue == null ? 0 : queue.messages.size() - 1;
+    }
+
+    /** Makes the first message for a receiver ready to send. Returns false if it was not backing off. */
+    public boolean endBackoff(OutgoingMessage message) {
+        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        if (queue == null || !backingOffQueues.remove(queue)) {
+            return false;
+        }
+        readyQueues.add(queue);
+        return true;
+    }
+
+    /**
+     * Records that the receiver has handled an in-flight message, so that the next message to that receiver can be
+     * sent.
+     */
+    public void onReply(OutgoingMessage message) {
+        repliedNumbers.add(message.number());
+        dequeue(message);
+    }
+
+    /**
+     * Makes an in-flight message ready to resend with a token, because the receiver's {@link Inbox} could not rule out
+     * a duplicate.
+     */
+    public void onChallenge(OutgoingMessage message, long challengeToken) {
+        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        if (queue != null) {
+            unscheduleQueue(queue);
+            queue.challengeToken = challengeToken;
+            readyQueues.add(queue);
+        }
+    }
+
+    /**
+     * Schedules a retry for an in-flight message that was not handled or whose outcome is unknown.
+     *
+     * @param jitter a random value from 0 to 1, which spreads out the retries of messages that failed together
+     * @return the number of consecutive failures of this message
+     */
+    public int onSendFailed(OutgoingMessage message, long nowNanos, double jitter) {
+        return onSendFailed(message, nowNanos, jitter, List.of(), false);
+    }
+
+    /**
+     * Schedules a retry like the overload without probes, and records the {@linkplain ErasureDeadlockProbes deadlock
+     * probes} that came with the failure.
+     */
+    public int onSendFailed(
+            OutgoingMessage message, long nowNanos, double jitter, List<Long> probes, boolean isCausedByStore) {
+        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        if (queue == null) {
+            return 0;
+        }
+        unscheduleQueue(queue);
+        Backoff backoff = isCausedByStore ? BACKOFF.forStore() : BACKOFF;
+        queue.failures = isCausedByStore ? backoff.countFailure(queue.failures) : queue.failures + 1;
+        queue.probes = probes;
+        queue.retryAtNanos = nowNanos + backoff.jitteredNanos(queue.failures, jitter);
+        backingOffQueues.add(queue);
+        return queue.failures;
+    }
+
+    /** Returns the time until the earliest backoff ends, or {@link Long#MAX_VALUE} if no message is backing off. */
+    public long nanosUntilNextRetry(long nowNanos) {
+        return backingOffQueues.isEmpty()
+                ? Long.MAX_VALUE
+                : Math.max(0, backingOffQueues.element().retryAtNanos - nowNanos);
+    }
+
+    /**
+     * Returns whether erasing this entity would deadlock, because one of its messages is blocked by an erasure that in
+     * turn waits for this entity.
+     *
+     * @param handledNumber the number of the entity's message to itself that requests the erasure, or 0 if there is
+     *     none
+     */
+    public boolean isInErasureCycle(long handledNumber) {
+        return queuesByReceiver.values().stream()
+                .anyMatch(queue -> queue.messages.getFirst().number() == handledNumber
+                        ? queue.messages.size() > 1
+                        : queue.probes.contains(generation.id()));
+    }
+
+    /**
+     * Returns the {@linkplain ErasureDeadlockProbes deadlock probes} to append to a rejection when this outbox delays
+     * an erasure.
+     */
+    public List<Long> erasureProbes() {
+        return ErasureDeadlockProbes.selectProbes(
+                generation.id(), queuesByReceiver.values().stream().flatMap(queue -> queue.probes.stream()));
+    }
+
+    List<Long> repliedMessageNumbers() {
+        return List.copyOf(repliedNumbers);
+    }
+
+    List<FailedMessage> failedMessages() {
+        return queuesByReceiver.values().stream()
+                .filter(queue -> queue.failures > 0)
+                .map(queue -> new FailedMessage(
+                        queue.messages.getFirst().number(), queue.failures, queue.retryAtNanos, queue.probes))
+                .sorted(Comparator.comparingLong(FailedMessage::number))
+                .toList();
+    }
+
+    /**
+     * Restores the delivery progress and backoffs of the entity's previous instance. Call this before the first
+     * {@link #takeMessagesToSend}.
+     */
+    void restoreRetryState(RetryState previous) {
+        for (long number : previous.repliedNumbers()) {
+            OutgoingMessage message = unsettled.get(number);
+            if (message != null) {
+                onReply(message);
+            }
+        }
+        for (FailedMessage failed : previous.failedMessages()) {
+            OutgoingMessage message = unsettled.get(failed.number());
+            ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.to());
+            if (queue != null) {
+                unscheduleQueue(queue);
+                queue.failures = failed.failures();
+                queue.retryAtNanos = failed.retryAtNanos();
+                queue.probes = failed.probes();
+                backingOffQueues.add(queue);
+            }
+        }
+    }
+
+    /** Returns the entries that the next write must store to settle the messages whose replies have arrived. */
+    List<MessageSettled> unstoredSettlements() {
+        return repliedNumbers.stream().map(MessageSettled::new).toList();
+    }
+
+    /** Returns whether any reply has arrived that is not stored yet. */
+    public boolean hasUnstoredSettlements() {
+        return !repliedNumbers.isEmpty();
+    }
+
+    /**
+     * Returns whether a message will never be sent again, because its settlement is stored or it belongs to an erased
+     * generation.
+     */
+    boolean isSettled(long generationId, long number) {
+        return generationId != generation.id() || !unsettled.containsKey(number);
+    }
+
+    /** Returns the id of the entity's current generation, or 0 if it has never sent a message. */
+    public long generationId() {
+        return generation.id();
+    }
+
+    /** Returns the highest message number in the current generation, or 0 if there has been no message. */
+    long lastMessageNumber() {
+        return generation.lastMessageNumber();
+    }
+
+    /** Returns the number of the oldest unsettled message, or 0 if there is none. */
+    public long oldestUnsettledNumber() {
+        return unsettled.isEmpty() ? 0 : unsettled.firstKey();
+    }
+
+    /** Returns the number of messages whose reply has not arrived yet. */
+    public int unansweredCount() {
+        return unsettled.size() - repliedNumbers.size();
+    }
+
+    /** Returns the number of unanswered messages, not counting the one with this number. */
+    int unansweredCountExcept(long number) {
+        return unansweredCount() - (unsettled.containsKey(number) && !repliedNumbers.contains(number) ? 1 : 0);
+    }
+
+    /** Returns the messages that may still be resent, oldest first. */
+    public List<OutgoingMessage> unsettledMessages() {
+        return List.copyOf(unsettled.values());
+    }
+
+    /** Returns the number of unsettled messages, including those whose reply has arrived but is not stored yet. */
+    public int size() {
+        return unsettled.size();
+    }
+
+    /** Returns the entries that represent the whole outbox, for a snapshot or a durable state. */
+    List<DeliveryEntry> allEntries() {
+        List<DeliveryEntry> entries = new ArrayList<>();
+        if (generation.id() != 0) {
+            entries.add(generation);
+        }
+        entries.addAll(unsettled.values());
+        erasingNumbers.forEach(number -> entries.add(new MessageErases(number)));
+        return entries;
+    }
+}

@@ -1,0 +1,43 @@
+package dev.muster.entities.delivery;
+
+import dev.muster.entities.foundation.request.WireFields;
+import dev.muster.entityapi.protocol.Envelope;
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import java.util.List;
+
+/**
+ * A journal event or snapshot of a shard's wake-up schedule. Each entry replaces any earlier wake-up time of its
+ * entity.
+ */
+public record WakeupEntries(String entityType, List<Entry> entries) implements Envelope {
+    private static final int MAX_ENTRIES = 10_000_000;
+    private static final int MIN_ENTRY_BYTES = 2;
+
+    /**
+     * The wake-up time of one entity.
+     *
+     * @param wakeupMillis the time in epoch milliseconds, or {@link WakeupSchedule#NEVER} to remove the entity from the
+     *     schedule
+     */
+    public record Entry(String entityId, long wakeupMillis) {}
+
+    public WakeupEntries {
+        entries = List.copyOf(entries);
+    }
+
+    public void write(FrameWriter out) {
+        out.writeString(entityType).writeVarint(entries.size());
+        entries.forEach(entry -> out.writeString(entry.entityId()).writeZigzag(entry.wakeupMillis()));
+    }
+
+    public static WakeupEntries read(FrameReader in) {
+        String entityType = WireFields.readName(in);
+        List<Entry> entries = WireFields.readList(
+                in,
+                MAX_ENTRIES,
+                MIN_ENTRY_BYTES,
+                reader -> new Entry(WireFields.readName(reader), reader.readZigzag()));
+        return new WakeupEntries(entityType, entries);
+    }
+}

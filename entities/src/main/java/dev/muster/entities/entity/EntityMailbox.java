@@ -1,0 +1,555 @@
+package dev.muster.entities.entity;
+
+import dev.muster.entities.foundation.observation.EntityMdc;
+import dev.muster.entities.foundation.request.ActivationTell;
+import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.RequestObstacle;
+import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.keyed.KeyedRequestId;
+import dev.muster.entities.keyed.ParkedRequest;
+import dev.muster.entities.keyed.RecentOutcomes;
+import dev.muster.entities.lifecycle.Input;
+import dev.muster.entities.lifecycle.Lifecycle;
+import dev.muster.entities.lifecycle.Phase;
+import dev.muster.entities.storage.EntityStorage;
+import dev.muster.entityapi.codec.ReleaseMismatchException;
+import dev.muster.entityapi.protocol.DeletionHold;
+import dev.muster.membership.log.ThrowableText;
+import dev.muster.sharding.RequestContext;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.Cancellable;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * The part of an {@link Activation} that outlives the entity's instances: its identity, its queues and its
+ * {@link Lifecycle}. An instance and its features see only this part. They can send the entity a message, but
+ * cannot start, stop or reach an instance. It is a superclass and not a separate object to keep an entity small.
+ *
+ * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the mailbox.
+ */
+public abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Client {
+    private static final EntityFeature[] NO_FEATURES = {};
+
+    private final ShardContext shard;
+    private final String id;
+    private final Lifecycle lifecycle = new Lifecycle();
+
+    /** Null until the handler of a stored message has failed. */
+    private @Nullable FailedMessages failedMessages;
+
+    /** Empty until the first feature is created, and then one for each of the shard's types. */
+    private EntityFeature[] features = NO_FEATURES;
+
+    /** Null unless the write of a tell has failed, and none has succeeded since. */
+    private @Nullable FailedWrite failedWrite;
+
+    /** The asks that a failed group has queued again after their handlers had run. Null once a write has succeeded. */
+    private @Nullable Set<RequestDelivery> handledAsks;
+
+    EntityMailbox(ShardContext shard, String id) {
+        super(shard.entities(), shard.entities().executor(), id);
+        this.shard = shard;
+        this.id = id;
+    }
+
+    @Override
+    public final String entityId() {
+        return id;
+    }
+
+    public final EntityName name() {
+        return new EntityName(entityType(), id);
+    }
+
+    @Override
+    public final String entityType() {
+        return entities().typeContext().typeName();
+    }
+
+    @Override
+    public final String node() {
+        return entities().nodeAddress();
+    }
+
+    @Override
+    public final String label() {
+        return entityType() + " [" + id + "]";
+    }
+
+    /** Stays false until the held tells have been released, so that nothing overtakes them. */
+    @Override
+    public final boolean hasLease() {
+        return !holdsTellsFor(RequestObstacle.NO_LEASE) && entities().hasLease();
+    }
+
+    @Override
+    final WaitingTells newWaitingTells() {
+        return new WaitingTells(this);
+    }
+
+    private boolean holdsTellsFor(RequestObstacle obstacle) {
+        WaitingTells tells = waitingTellsIfPresent();
+        return tells != null && tells.holdsFor(obstacle);
+    }
+
+    /** Returns whether tells wait for a rollout or for a consumer, so that later requests must not write. */
+    final boolean holdsTellsForRollout() {
+        WaitingTells tells = waitingTellsIfPresent();
+        return tells != null && tells.holdsFor(RequestObstacle.ROLLOUT) && tells.holdsTells();
+    }
+
+    final boolean holdsErasingTell() {
+        WaitingTells tells = waitingTellsIfPresent();
+        return tells != null && tells.isAwaitingErasure();
+    }
+
+    /** Returns whether tells are queued for which the entity keeps trying to reach the store. */
+    public final boolean hasTellsAwaitingStore() {
+        WaitingTells tells = waitingTellsIfPresent();
+        return tells != null && tells.isAwaitingStore();
+    }
+
+    /** Refuses a request whose turn has come without a node lease, unless it can be held. */
+    final void holdOrRefuse(RequestDelivery delivery) {
+        if (!tryHoldForLease(delivery)) {
+            entities().rejector().rejectNoLease(delivery.replyTo(), delivery.label(), "nothing was done");
+        }
+    }
+
+    /** Keeps a tell until the node lease returns, because its sender would not learn of a refusal. */
+    final boolean tryHoldForLease(RequestDelivery delivery) {
+        boolean waits = letsWait(RequestObstacle.NO_LEASE, delivery);
+        if (waits) {
+            getOrCreateWaitingTells().hold(delivery, RequestObstacle.NO_LEASE);
+        }
+        return waits;
+    }
+
+    final boolean letsWait(RequestObstacle obstacle, RequestDelivery delivery) {
+        return (shard.isStopped() ? RequestObstacle.SHARD_STOPPED : obstacle).letsWait(delivery.isTell());
+    }
+
+    /**
+     * Holds a tell or a plain ask that cannot be handled until a rollout is over, or returns any other request to its
+     * sender.
+     *
+     * @param isRepeatable whether the attempt has had no effect
+     */
+    final void postponeForRollout(RequestDelivery delivery, RuntimeException reason, boolean isRepeatable) {
+        Backlog backlog = backlogIfPresent();
+        if (backlog != null && backlog.isPassing(delivery)) { // It keeps its place behind the blocked tell.
+            backlog.block(String.valueOf(reason.getMessage()), false, () -> true);
+            return;
+        }
+        if (WaitingTells.isPlainAsk(delivery)
+                && (reason instanceof ReleaseMismatchException || holdsErasingTell())
+                && !shard.isStopped()
+                && !holdsTellsFor(RequestObstacle.NO_LEASE)
+                && getOrCreateWaitingTells().tryHoldAsk(delivery, reason)) {
+            return;
+        }
+        if (!letsWait(RequestObstacle.ROLLOUT, delivery)
+                || !getOrCreateWaitingTells().tryHoldForRollout(delivery, reason, isRepeatable)) {
+            entities().rejector().rejectForRelease(delivery, reason);
+            return;
+        }
+        entities().rejector().logPostponedTell(delivery, reason);
+        InputQueue queue = queueIfPresent();
+        if (queue != null) {
+            queue.removeIf(this::tryFollowHeldTells);
+        }
+    }
+
+    /** Holds a tell that would otherwise overtake the held tells. Without a lease, it also refuses such an ask. */
+    final boolean tryFollowHeldTells(RequestDelivery delivery) {
+        WaitingTells tells = waitingTellsIfPresent();
+        if (tells == null || !tells.holdsTells() || !delivery.isFromCaller()) {
+            return false;
+        }
+        if (tells.holdsFor(RequestObstacle.ROLLOUT)
+                && (!delivery.isTell() || delivery.replyTo() instanceof ActivationTell)) {
+            return false;
+        }
+        if (delivery.isTell()) {
+            tells.followEarly(delivery);
+        } else {
+            holdOrRefuse(delivery);
+        }
+        return true;
+    }
+
+    /** Lets the requests that are left in the queue follow the tells that are held for a lease, if there are any. */
+    final void holdQueuedTells() {
+        InputQueue left = holdsTellsFor(RequestObstacle.NO_LEASE) ? removeQueue() : null;
+        if (left != null) {
+            left.drain(input -> {
+                if (!input.offerTo(request -> tryHoldForLease(request) || tryFollowHeldTells(request))) {
+                    stashOrRefuse(input);
+                }
+            });
+        }
+    }
+
+    final void stashOrRefuse(EntityInput input) {
+        if (!getOrCreateQueue().tryStash(input)) {
+            input.refuse(this, EntityInput.Refusal.STASH_FULL, null);
+        }
+    }
+
+    /**
+     * If the shard is handing its requests back, does that with the queued ones and returns their recipient. They stay
+     * during a write, because some may be copies that only its outcome can answer.
+     */
+    final @Nullable Predicate<RequestDelivery> handBackQueued() {
+        Predicate<RequestDelivery> ofShard = shard.handBack();
+        if (ofShard == null || isWriting() || shard.isStopped()) {
+            return null;
+        }
+        Predicate<RequestDelivery> tryMove =
+                shard.postponedAsks().hasAnyOf(id) ? delivery -> tryMoveWithAsks(delivery, ofShard) : ofShard;
+        Predicate<RequestDelivery> tryHandBack = failedWrite != null && failedWrite.isInDoubt()
+                ? delivery -> tryDropInDoubt(delivery, "its shard is stopping") || tryMove.test(delivery)
+                : tryMove;
+        WaitingTells tells = waitingTellsIfPresent();
+        if (tells != null) {
+            tells.handBack(tryHandBack);
+        }
+        InputQueue queue = queueIfPresent();
+        if (queue != null) {
+            queue.handBack(tryHandBack, this::onWaitingRequestLeft);
+        }
+        return tryHandBack;
+    }
+
+    /** If the next owner would repeat the asks of an earlier run, the request stays. No older one is waiting then. */
+    private boolean tryMoveWithAsks(RequestDelivery delivery, Predicate<RequestDelivery> tryMove) {
+        RequestDelivery moving = shard.postponedAsks().prepareMove(delivery);
+        return moving == null ? tryGiveUpAtDeadline(delivery) : tryMove.test(moving);
+    }
+
+    private boolean tryGiveUpAtDeadline(RequestDelivery delivery) {
+        boolean isOver = !shard.servesOnlyRequests() && new ActivationConditions(this).isPastStopDeadline();
+        if (isOver) {
+            rejectExpired(delivery, label() + " has to move, and still cannot store the result of this request");
+        }
+        return isOver;
+    }
+
+    /** If the request has sent an ask, the failure is one that {@code once} does not retry. */
+    @Override
+    final void rejectExpired(RequestDelivery delivery, String text) {
+        if (!delivery.isFromCaller() || !shard.postponedAsks().contains(delivery)) {
+            entities().rejector().rejectExpired(delivery, text);
+            return;
+        }
+        String failure = text + "; its handler has sent an ask, which may have taken effect";
+        if (delivery.isTell()) {
+            entities().rejector().dropTell(failure);
+        } else {
+            delivery.replyTo().fail(ReplyStatus.ENTITY_FAILED, failure);
+        }
+    }
+
+    /** Is called for a request that has waited here, and goes to the next owner. See {@link ErasureOrder}. */
+    abstract void onWaitingRequestLeft(RequestDelivery delivery, boolean isOvertaken);
+
+    /** Frees the room of replaced tells before their turn, because a burst of restarts would fill the queue. */
+    final void dropReplacedTells() {
+        InputQueue queue = queueIfPresent();
+        if (queue != null) {
+            queue.removeIf(this::isReplaced);
+        }
+        removeArrivals(input -> input.offerTo(delivery -> {
+            boolean isReplaced = isReplaced(delivery);
+            if (isReplaced) {
+                onRequestReceived(delivery);
+            }
+            return isReplaced;
+        }));
+    }
+
+    /** Returns whether the current instance has sent an arriving tell of an earlier {@code onActivate} again. */
+    abstract boolean isReplaced(RequestDelivery delivery);
+
+    final void putBackAfterHandler(RequestDelivery delivery) {
+        if (!delivery.isTell()) {
+            handledAsks = handledAsks == null ? Collections.newSetFromMap(new IdentityHashMap<>(2)) : handledAsks;
+            handledAsks.add(delivery);
+        }
+        putBack(delivery);
+    }
+
+    final boolean isHandledAsk(RequestDelivery delivery) {
+        return handledAsks != null && handledAsks.contains(delivery);
+    }
+
+    /** Forgets an ask, and returns whether {@link #putBackAfterHandler} has queued it. */
+    final boolean takeHandledAsk(RequestDelivery delivery) {
+        return handledAsks != null && handledAsks.remove(delivery);
+    }
+
+    /** Makes a request whose turn had come the oldest waiting one again. */
+    final void putBack(RequestDelivery delivery) {
+        if (delivery.isTell() && holdsTellsFor(RequestObstacle.NO_LEASE)) {
+            getOrCreateWaitingTells().putBack(delivery);
+        } else {
+            getOrCreateQueue().putBack(delivery);
+        }
+    }
+
+    /** Records that the write of a tell has failed. Returns whether the tell may be queued again; see {@link FailedWrite}. */
+    final boolean tryAwaitRecovery(RequestDelivery tell, long versionBefore) {
+        if (versionBefore == EntityStorage.UNKNOWN_VERSION) {
+            return false;
+        }
+        if (failedWrite == null || failedWrite.versionBefore() != versionBefore) {
+            failedWrite = new FailedWrite(versionBefore);
+        }
+        return failedWrite.tryAdd(tell);
+    }
+
+    final boolean isLastAttempt(@Nullable RequestDelivery tell) {
+        return failedWrite != null && tell != null && failedWrite.isLastAttempt(tell);
+    }
+
+    /** Drops the tells of a failed write, unless a recovery has found the version that the write started from. */
+    final void resolveFailedWrite(long storedVersion) {
+        FailedWrite failed = failedWrite;
+        if (failed == null || !failed.isInDoubt()) {
+            return;
+        }
+        if (storedVersion != failed.versionBefore()) {
+            Predicate<RequestDelivery> tryDrop = tell -> tryDropInDoubt(tell, "the stored data has changed");
+            getOrCreateWaitingTells().removeIf(tryDrop);
+            getOrCreateQueue().removeIf(tryDrop);
+        }
+        failed.endDoubt();
+    }
+
+    private boolean tryDropInDoubt(RequestDelivery tell, String circumstance) {
+        boolean isInDoubt = failedWrite != null && failedWrite.tryRemove(tell);
+        if (isInDoubt) {
+            entities()
+                    .rejector()
+                    .dropTell(label() + " does not repeat a failed write that may have been stored, because "
+                            + circumstance);
+        }
+        return isInDoubt;
+    }
+
+    final void onWriteCommitted() {
+        failedWrite = null;
+        handledAsks = null;
+        WaitingTells tells = waitingTellsIfPresent();
+        if (tells != null) {
+            tells.onWriteCommitted();
+        }
+    }
+
+    public final ShardContext shard() {
+        return shard;
+    }
+
+    public final Platform platform() {
+        return entities().platform();
+    }
+
+    final DeletionHold deletionHold() {
+        return entities().typeContext().rollout().deletionHold();
+    }
+
+    final Lifecycle lifecycle() {
+        return lifecycle;
+    }
+
+    final boolean isActive() {
+        return lifecycle.phase() == Phase.ACTIVE;
+    }
+
+    final boolean isDormant() {
+        return lifecycle.phase() == Phase.DORMANT;
+    }
+
+    public final boolean isWriting() {
+        return lifecycle.isWriting();
+    }
+
+    /** Enqueues a request, whether or not there is room. Returns false if the mailbox is closed. Thread safe. */
+    public final boolean deliver(RequestDelivery delivery) {
+        countUse();
+        if (delivery.key() != null) {
+            shard.recentOutcomes().onArrival(delivery);
+        }
+        return enqueueAndSchedule(new RequestInput(delivery));
+    }
+
+    /**
+     * Activates the entity if needed, then fires due reminders and resends its outbox. Returns false if the mailbox is
+     * closed. Thread safe.
+     */
+    public final boolean requestWakeup() {
+        return tell(Input.OwnWork.WAKEUP);
+    }
+
+    /** Enqueues a message after a delay. */
+    public final Cancellable tellAfter(Duration delay, Object message) {
+        return entities().scheduleOnce(delay, () -> tell(message));
+    }
+
+    @Override
+    final boolean canCloseWhenEmpty() {
+        return lifecycle.phase() == Phase.INACTIVE
+                && waitingTellsIfPresent() == null
+                && (timerBytes() == 0 || shard.isStopping() || shard.isStopped());
+    }
+
+    /** See {@link EntityFeature#timerBytes}. */
+    final long timerBytes() {
+        long bytes = 0;
+        for (EntityFeature feature : features) {
+            bytes += feature == null ? 0 : feature.timerBytes();
+        }
+        return bytes;
+    }
+
+    /** Answers the other copies of a keyed request with its outcome. Call this before replying. */
+    public final RecentOutcomes.Entry shareOutcome(RequestDelivery delivery, Class<?> requestType, EncodedReply reply) {
+        RecentOutcomes.Entry outcome =
+                shard.recentOutcomes().add(delivery, requestType, reply, checkOfCopies(delivery.context()));
+        tell(outcome);
+        InputQueue queue = queueIfPresent();
+        if (queue != null) {
+            queue.stash().removeIf(shard.recentOutcomes()::tryAnswer);
+        }
+        return outcome;
+    }
+
+    /** Returns which copies of a request with this context may see the outcome that it has just got. */
+    abstract Predicate<RequestDelivery> checkOfCopies(RequestContext context);
+
+    /** Runs code with a request context. Outside such a call, the entity's thread has none. Thread safe. */
+    public final <T extends @Nullable Object> T runInContext(RequestContext context, Supplier<T> code) {
+        return context.isEmpty()
+                ? EntityMdc.runWith(context, List.of(), code)
+                : entities().observer().runInContext(context, code);
+    }
+
+    final @Nullable FailedMessages failedMessagesIfPresent() {
+        return failedMessages;
+    }
+
+    final FailedMessages getOrCreateFailedMessages() {
+        if (failedMessages == null) {
+            failedMessages = new FailedMessages();
+        }
+        return failedMessages;
+    }
+
+    /** Returns whether any feature has a need. */
+    public final boolean needs(EntityFeature.Need need) {
+        for (EntityFeature feature : features) {
+            if (feature != null && feature.needs(need)) { // Another thread may see an array that is being filled.
+                return true;
+            }
+        }
+        return false;
+    }
+
+    final boolean hasRestartedPipes(long site) {
+        return Arrays.stream(features).anyMatch(feature -> feature.hasRestartedPipes(site));
+    }
+
+    /** Returns the feature of a class, or null if it has not been created. */
+    public final <F extends EntityFeature> @Nullable F findFeature(Class<F> type) {
+        for (EntityFeature feature : features) {
+            if (type.isInstance(feature)) {
+                return type.cast(feature);
+            }
+        }
+        return null;
+    }
+
+    /** Removes a feature that has nothing left to do. */
+    public final void removeFeature(EntityFeature feature) {
+        features[Arrays.asList(features).indexOf(feature)] = EntityFeature.NONE;
+    }
+
+    final @Nullable ParkedRequest findParked(KeyedRequestId id) {
+        ParkedRequest found = null;
+        for (int index = 0; found == null && index < features.length; index++) {
+            found = features[index].findParked(id);
+        }
+        return found;
+    }
+
+    final EntityFeature getOrCreateFeature(Object subject, EntityInstance instance) {
+        List<EntityFeature.Type> types = shard.featureTypes();
+        int index = 0;
+        while (!types.get(index).accepts().test(subject)) {
+            index++;
+        }
+        if (features.length == 0) {
+            features = Collections.nCopies(types.size(), EntityFeature.NONE).toArray(new EntityFeature[0]);
+        }
+        if (features[index] == EntityFeature.NONE) {
+            features[index] = types.get(index).factory().apply(instance);
+        }
+        return features[index];
+    }
+
+    final void forEachFeature(Consumer<EntityFeature> action) {
+        for (EntityFeature feature : features) {
+            action.accept(feature);
+        }
+    }
+
+    /** See {@link EntityFeature#abandonWork}. */
+    final boolean abandonWork() {
+        boolean isPending = false;
+        for (EntityFeature feature : features) {
+            isPending |= feature.abandonWork();
+        }
+        return isPending;
+    }
+
+    final void closeFeatures() {
+        for (int index = 0; index < features.length; index++) {
+            if (!features[index].close()) {
+                features[index] = EntityFeature.NONE;
+            }
+        }
+    }
+
+    /** Returns whether the failure that is being handled is attributed to the store, which limits its backoff. */
+    public abstract boolean isStoreFailure(@Nullable Throwable cause);
+
+    /** Logs a failure of the entity, or only counts it if an entity of its type has recently failed in the same way. */
+    public final void logFailure(Logger log, String activity, Throwable cause) {
+        if (isNewFailure(activity, cause)) {
+            log.warn("{} {}", label(), activity, cause);
+        }
+    }
+
+    /** Like {@link #logFailure}, without the stack trace, which says nothing about a failure of the store or the lease. */
+    public final void logFailureBriefly(Logger log, String activity, Throwable cause) {
+        if (isNewFailure(activity, cause)) {
+            log.warn("{} {}: [{}]", label(), activity, ThrowableText.describe(cause));
+        }
+    }
+
+    private boolean isNewFailure(String activity, Throwable cause) {
+        return entities().repeatedFailures().isNew(label(), activity, cause);
+    }
+}

@@ -1,0 +1,63 @@
+package dev.muster.entities.entity;
+
+import dev.muster.entities.lifecycle.StoreResult;
+import dev.muster.entities.storage.EntityStorage;
+import dev.muster.membership.retry.Backoff;
+
+/**
+ * A write that the store has failed, and that waits as it is, because a restart would repeat or lose the work of its
+ * instance. Before each further attempt, it takes the store's fence again, after which no earlier attempt can land. If
+ * the stored version has changed, or a move has waited until the stop deadline, the write fails like any other.
+ *
+ * <p>The entity counts as writing meanwhile, and each failure reaches it as a report of its storage. Not thread safe.
+ */
+final class KeptWrite {
+    /** A write that fails this often, although the fence can be taken in between, is one that the store never takes. */
+    private static final int MAX_ATTEMPTS = 10;
+
+    private final EntityMailbox mailbox;
+    private final EntityStorage storage;
+    private final long versionBefore;
+    private final Runnable write;
+    private int attempts = 1;
+    private boolean isGivenUp;
+
+    KeptWrite(EntityInstance instance, long versionBefore, Runnable write) {
+        this.mailbox = instance.mailbox();
+        this.storage = instance.storage();
+        this.versionBefore = versionBefore;
+        this.write = write;
+    }
+
+    /** Schedules another attempt after a failure. Returns false if there is none. */
+    boolean tryRetryLater(Throwable cause) {
+        boolean holdsUpMove = mailbox.shard().isStopping()
+                && !mailbox.shard().servesOnlyRequests()
+                && new ActivationConditions(mailbox).isPastStopDeadline();
+        if (isGivenUp || attempts >= MAX_ATTEMPTS || holdsUpMove) {
+            return false;
+        }
+        mailbox.tellAfter(Backoff.MAX_STORE_DELAY, new EntityStorage.Continuation(storage, () -> retry(cause)));
+        return true;
+    }
+
+    private void retry(Throwable cause) {
+        if (!mailbox.entities().hasLease()) {
+            reportFailure(cause);
+            return;
+        }
+        storage.rewindTo(versionBefore, isUnchanged -> {
+            if (isUnchanged) {
+                attempts++;
+                write.run();
+            } else {
+                isGivenUp = true;
+                reportFailure(cause);
+            }
+        });
+    }
+
+    private void reportFailure(Throwable cause) {
+        mailbox.tell(new EntityStorage.Report(storage, StoreResult.FAILED, cause));
+    }
+}

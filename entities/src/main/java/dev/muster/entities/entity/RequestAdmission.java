@@ -1,0 +1,353 @@
+package dev.muster.entities.entity;
+
+import dev.muster.entities.behavior.BehaviorOutput;
+import dev.muster.entities.behavior.DeliveryTracker;
+import dev.muster.entities.behavior.ProcessState;
+import dev.muster.entities.delivery.ArchiveLookup;
+import dev.muster.entities.delivery.DeliveryState;
+import dev.muster.entities.delivery.Outbox;
+import dev.muster.entities.delivery.StoredReply;
+import dev.muster.entities.foundation.request.FailureCodec;
+import dev.muster.entities.foundation.request.IdempotencyKey;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.entities.foundation.request.ReplyStatus;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.SettlementQueryKey;
+import dev.muster.entities.foundation.request.WatchKey;
+import dev.muster.entities.keyed.KeyedRequestId;
+import dev.muster.entities.keyed.KeyedRequests;
+import dev.muster.entities.keyed.ParkedRequest;
+import dev.muster.entities.keyed.UnstoredReplies;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.codec.ReleaseMismatchException;
+import dev.muster.entityapi.codec.WireNames;
+import dev.muster.entityapi.protocol.ShardingStats;
+import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.threads.ApplicationFailures;
+import dev.muster.sharding.UnserializableMessage;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, runs the
+ * entity's own check, and answers copies by the rules of {@link KeyedRequests}. There is one for each shard; thread safe.
+ */
+public final class RequestAdmission {
+    private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
+
+    private final EntityTypeContext typeContext;
+    private final ShardingStats counters;
+    private final RequestRejector rejector;
+    private final KeyedRequests keyedRequests;
+
+    /** A poll for live updates, whose query is decoded unless it is {@link WatchKey#NO_QUERY}. */
+    public record Poll(RequestDelivery delivery, WatchKey key, Object query) {}
+
+    /** A copy of a request whose reply an earlier instance has given, but not stored. */
+    public record Resumed(RequestDelivery delivery, UnstoredReplies.Entry reply) {}
+
+    RequestAdmission(LocalEntities entities) {
+        this.typeContext = entities.typeContext();
+        this.counters = entities.counters();
+        this.rejector = entities.rejector();
+        this.keyedRequests = new KeyedRequests(typeContext.protocol());
+    }
+
+    /**
+     * Answers a request, or starts its turn.
+     *
+     * @throws EntityFailure if the entity has to restart
+     */
+    void handle(RequestDelivery delivery, EntityInstance instance) {
+        if (!instance.mailbox().hasLease()) {
+            instance.mailbox().holdOrRefuse(delivery);
+            return;
+        }
+        if (delivery.key() instanceof SettlementQueryKey key) {
+            DeliveryTracker tracker = instance.trackerIfPresent();
+            if (tracker == null || tracker.isSettled(key)) {
+                delivery.replyTo().replyEncoded(FailureCodec.alreadyHandled());
+            } else {
+                delivery.replyTo().fail(ReplyStatus.REJECTED, "not yet");
+            }
+            instance.storeDeliveryProgress(); // The receiver may be waiting to be erased, and will ask again.
+            return;
+        }
+        if (delivery.key() instanceof IdempotencyKey key && instance.mustWaitForArchive(delivery)) {
+            instance.awaitArchive(delivery, key);
+            return;
+        }
+        if (delivery.isPipeResult()) {
+            handlePipeResult(delivery, instance);
+            return;
+        }
+        String overloadReason = instance.behavior().overloadReason();
+        boolean mayWait = delivery.isTell() && instance.behavior().environment().waitsForOutbox();
+        if (overloadReason != null && delivery.key() == null && !mayWait) {
+            rejectOverloaded(delivery, overloadReason);
+            return;
+        }
+        Object request = delivery.request() instanceof EncodedValue encoded
+                        && !(delivery.key() instanceof WatchKey && encoded.equals(WatchKey.NO_QUERY))
+                ? decodeOrReject(delivery, encoded, instance.mailbox())
+                : delivery.request();
+        if (request == null) {
+            return;
+        }
+        if (delivery.key() instanceof WatchKey key) {
+            instance.submit(new Poll(delivery, key, request));
+        } else if (tryPostponeForNewerField(delivery, instance.mailbox())) {
+            return;
+        } else if (delivery.isFromCaller()) { // The check comes first, so that a refused caller gets no stored reply.
+            if ((delivery.purpose().equals(RequestDelivery.Purpose.SUPERVISION)
+                            || passesCheck(delivery, request, instance))
+                    && (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason))) {
+                newTurn(delivery, request, instance).handle(request);
+            }
+        } else if (admitKeyed(delivery, request, instance, overloadReason)
+                && (followsAcceptedRequest(delivery, instance) || passesCheck(delivery, request, instance))) {
+            newTurn(delivery, request, instance).handle(request);
+        }
+    }
+
+    /** The entity has accepted this work earlier, so neither its check nor its limit of pipes applies. */
+    private void handlePipeResult(RequestDelivery delivery, EntityInstance instance) {
+        if (instance.isObsolete(Objects.requireNonNull(delivery.pipeResult()))) {
+            counters.undeliveredRequests.increment();
+            return;
+        }
+        Object request = delivery.request() instanceof EncodedValue encoded
+                ? decodeOrReject(delivery, encoded, instance.mailbox())
+                : delivery.request();
+        if (request != null) {
+            newTurn(delivery, request, instance).handle(request);
+        }
+    }
+
+    private RequestTurn newTurn(RequestDelivery delivery, Object request, EntityInstance instance) {
+        Class<?> requestType = delivery.request() instanceof EncodedValue encoded
+                ? typeContext.protocol().requestClass(encoded)
+                : request.getClass();
+        return new RequestTurn(instance, delivery, requestType);
+    }
+
+    /** Runs the entity's own check, and answers a request that does not pass it. */
+    private boolean passesCheck(RequestDelivery delivery, Object request, EntityInstance instance) {
+        BehaviorOutput refusal = instance.checkRequest(request, delivery.context());
+        if (refusal instanceof BehaviorOutput.Fail fail) {
+            ApplicationFailures.report(delivery.label(), fail.cause());
+            counters.failures.increment();
+            instance.mailbox()
+                    .logFailure(
+                            LOG,
+                            "failed to check the request [" + WireNames.displayName(request.getClass()) + "]",
+                            fail.cause());
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.ENTITY_FAILED,
+                            delivery.label() + " failed in checkRequests(...): "
+                                    + RequestRejector.describeFailure(fail.cause()));
+        } else if (refusal instanceof BehaviorOutput.Reject rejection && mayHaveRun(delivery, request, instance)) {
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.FORGOTTEN,
+                            delivery.label()
+                                    + " has refused this request, but an earlier attempt at it may have run: "
+                                    + rejection.reason());
+        } else if (refusal instanceof BehaviorOutput.Reject rejection
+                && delivery.key() instanceof OutboxMessageKey key
+                && !key.acceptsRefusal()) {
+            delivery.replyTo()
+                    .replyEncoded(FailureCodec.refused(key.token() | OutboxMessageKey.REFUSAL_BIT, rejection.reason()));
+        } else if (refusal instanceof BehaviorOutput.Reject rejection) {
+
+            newTurn(delivery, request, instance).reject(request, rejection);
+        }
+        return refusal == null;
+    }
+
+    /** A rejection would tell the caller that its request has had no effect. */
+    private static boolean mayHaveRun(RequestDelivery delivery, Object request, EntityInstance instance) {
+        if (delivery.isFromCaller() && instance.behavior().handlers().isRepeatedStart(request)) {
+            return true;
+        }
+        if (!(delivery.key() instanceof IdempotencyKey key)) {
+            return false;
+        }
+        KeyedRequestId id = Objects.requireNonNull(KeyedRequestId.of(delivery));
+        DeliveryState stored = instance.getOrCreateTracker().state();
+        ArchiveLookup archived = instance.findInArchive(delivery);
+        StoredReply reply = archived.reply() != null || stored == null ? archived.reply() : stored.findStoredReply(key);
+        if (reply != null) {
+            return !key.hasOtherPrincipalThan(reply.key());
+        }
+        ParkedRequest parked = instance.mailbox().findParked(id);
+        KeyedRequests.Original first =
+                parked == null ? instance.mailbox().shard().unstoredReplies().find(id) : parked.original();
+        return archived.mayHaveRun()
+                || (stored != null && stored.mayHaveForgotten(key))
+                || (first != null && !key.hasOtherPrincipalThan(first.key()))
+                || instance.mailbox().shard().recentOutcomes().hasOutcomeFor(delivery);
+    }
+
+    /**
+     * Returns whether a message comes again only because it has no reply yet, or is from the parent that has started
+     * this process. Its sender would take a refusal to mean that nothing has happened.
+     */
+    private boolean followsAcceptedRequest(RequestDelivery delivery, EntityInstance instance) {
+        return delivery.key() instanceof OutboxMessageKey key
+                && (instance.getOrCreateTracker().isDeferredMessage(key)
+                        || (typeContext.protocol().process() != null
+                                && instance.behavior().state() instanceof ProcessState process
+                                && process.isChildOf(
+                                        key.origin().sender().type(),
+                                        key.origin().sender().id())));
+    }
+
+    /** Returns whether an instance that has handled a request would let a copy with another context see the outcome. */
+    boolean acceptsCopy(RequestDelivery copy, EntityInstance instance) {
+        try {
+            Object request = copy.request() instanceof EncodedValue encoded
+                    ? typeContext.protocol().decodeRequest(encoded)
+                    : copy.request();
+            return instance.checkRequest(request, copy.context()) == null;
+        } catch (Throwable undecodable) { // A request's constructor and an upcast are user code.
+            return false;
+        }
+    }
+
+    private boolean admitKeyed(
+            RequestDelivery delivery, Object request, EntityInstance instance, @Nullable String overloadReason) {
+        if (tryTakeCopy(delivery, request, instance)) {
+            return false;
+        }
+        if (overloadReason != null) { // A copy adds no work, so only a new keyed request is refused.
+            rejectOverloaded(delivery, overloadReason);
+            return false;
+        }
+        return !(delivery.key() instanceof OutboxMessageKey key)
+                || admitOutboxMessage(delivery, key, instance.mailbox(), instance.getOrCreateTracker());
+    }
+
+    /** Carries out the verdict on a keyed request. Returns false, and has done nothing, if its handler has to run. */
+    boolean tryTakeCopy(RequestDelivery delivery, Object request, EntityInstance instance) {
+        KeyedRequestId id = Objects.requireNonNull(KeyedRequestId.of(delivery));
+        ParkedRequest parked = instance.mailbox().findParked(id);
+        UnstoredReplies unstored = instance.mailbox().shard().unstoredReplies();
+        KeyedRequests.Verdict verdict = keyedRequests.decide(
+                delivery,
+                request,
+                new KeyedRequests.Records(
+                        parked == null ? null : parked.original(),
+                        instance.getOrCreateTracker().state(),
+                        instance.findInArchive(delivery),
+                        unstored.find(id)),
+                instance.behavior().handlers(),
+                instance.mailbox().platform().latestMillis());
+        if (verdict instanceof KeyedRequests.Answer answer) {
+            delivery.replyTo().replyEncoded(answer.reply());
+            if (answer.reused() != null
+                    && Objects.requireNonNull(instance.getOrCreateTracker().replies())
+                            .renew(
+                                    answer.reused(),
+                                    instance.mailbox().platform().latestMillis())) {
+                instance.storeDeliveryProgress();
+            }
+        }
+        if (parked != null) {
+            parked.onCopy(delivery, verdict);
+        }
+        if (verdict == KeyedRequests.Action.STORE_REPLY) {
+            UnstoredReplies.Entry reply = unstored.take(id);
+            if (reply == null) {
+                return false;
+            }
+            instance.submit(new Resumed(delivery, reply));
+        }
+        return verdict != KeyedRequests.Action.RUN_HANDLER;
+    }
+
+    private void rejectOverloaded(RequestDelivery delivery, String reason) {
+        counters.overloads.increment();
+        if (delivery.replyTo().isOneWay()) {
+            rejector.logDroppedTell(reason);
+        }
+        delivery.replyTo().fail(ReplyStatus.OVERLOADED, reason);
+    }
+
+    private @Nullable Object decodeOrReject(RequestDelivery delivery, EncodedValue encoded, EntityMailbox mailbox) {
+        try {
+            return typeContext.protocol().decodeRequest(encoded);
+        } catch (ReleaseMismatchException unknown) {
+            mailbox.postponeForRollout(delivery, unknown, true);
+        } catch (UnserializableMessage malformed) {
+            // The request passed the validation of another release, which may be able to handle it.
+            if (typeContext.rollout().isInProgress()) {
+                mailbox.postponeForRollout(
+                        delivery,
+                        new ReleaseMismatchException(RequestRejector.describeFailure(malformed), malformed),
+                        true);
+            } else {
+                rejectUndecodable(delivery, RequestRejector.describeFailure(malformed));
+            }
+        } catch (Throwable thrown) { // A request's constructor and an upcast are user code.
+            rejectUndecodable(
+                    delivery,
+                    delivery.label() + " failed to decode the request: " + RequestRejector.describeFailure(thrown));
+        }
+        return null;
+    }
+
+    private boolean tryPostponeForNewerField(RequestDelivery delivery, EntityMailbox mailbox) {
+        try {
+            typeContext
+                    .rollout()
+                    .unreadValues()
+                    .requireKnownFields(typeContext.protocol(), delivery.entityId(), delivery.request());
+            return false;
+        } catch (ReleaseMismatchException unknown) {
+            mailbox.postponeForRollout(delivery, unknown, true);
+            return true;
+        } catch (UnserializableMessage unencodable) {
+            rejectUndecodable(delivery, RequestRejector.describeFailure(unencodable));
+            return true;
+        }
+    }
+
+    private void rejectUndecodable(RequestDelivery delivery, String text) {
+        counters.unserializableMessages.increment();
+        if (delivery.isTell()) {
+            rejector.dropTell(delivery.label() + " cannot decode it");
+        }
+        delivery.replyTo().fail(ReplyStatus.UNSERIALIZABLE, text);
+    }
+
+    /**
+     * Returns whether a new message from another entity's outbox may be handled now. If not, the sender gets a failure
+     * and retries.
+     */
+    private boolean admitOutboxMessage(
+            RequestDelivery delivery, OutboxMessageKey key, EntityMailbox mailbox, DeliveryTracker tracker) {
+        Outbox outbox = tracker.outbox();
+        // An entity that is waiting to be erased accepts messages only while it has unanswered ones of its own, because
+        // rejecting them could block the receiver that it is waiting for.
+        InputQueue queue = mailbox.queueIfPresent();
+        if (queue != null
+                && queue.isWaitingToErase()
+                && !tracker.isDeferredMessage(key)
+                && (outbox == null || outbox.unansweredCount() == 0)) {
+            delivery.replyTo().requestRetry(delivery, delivery.label() + " is about to be erased");
+            return false;
+        }
+        FailedMessages failed = mailbox.failedMessagesIfPresent();
+        if (failed != null && !failed.admit(key, mailbox.platform().nanoTime())) {
+            delivery.replyTo()
+                    .fail(
+                            ReplyStatus.OVERLOADED,
+                            delivery.label() + " has failed on this message before and has just restarted");
+            return false;
+        }
+        return true;
+    }
+}

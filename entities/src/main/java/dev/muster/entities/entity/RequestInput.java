@@ -1,0 +1,223 @@
+package dev.muster.entities.entity;
+
+import dev.muster.entities.behavior.StartWork;
+import dev.muster.entities.foundation.request.ActivationTell;
+import dev.muster.entities.foundation.request.IdempotencyKey;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.entities.foundation.request.RequestDelivery;
+import dev.muster.entities.foundation.request.RequestObstacle;
+import dev.muster.entities.foundation.request.SettlementQueryKey;
+import dev.muster.entities.foundation.request.WatchKey;
+import dev.muster.entities.keyed.KeyedRequestId;
+import dev.muster.entities.lifecycle.Input;
+import dev.muster.entityapi.protocol.RolloutGuard;
+import dev.muster.entityapi.protocol.UnreadValues;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** An ask, a tell, a poll, a message from another entity's outbox, or a query about such a message. */
+final class RequestInput extends Mailbox.MessageNode {
+    private final RequestDelivery delivery;
+
+    RequestInput(RequestDelivery delivery) {
+        this.delivery = delivery;
+    }
+
+    @Override
+    public Object message() {
+        return delivery;
+    }
+
+    @Override
+    public Input kind() {
+        if (delivery.key() instanceof WatchKey) {
+            return Input.Poll.POLL;
+        }
+        return delivery.key() instanceof SettlementQueryKey ? Input.Request.SETTLEMENT_QUERY : Input.Request.CALL;
+    }
+
+    @Override
+    public Input exactKind(LocalEntities entities) {
+        boolean isRead = delivery.key() instanceof OutboxMessageKey
+                || (delivery.key() == null
+                        && (delivery.isQuery() || delivery.isPipeResult() || entities.isQuery(delivery.request())));
+        return isRead ? Input.Request.READ : kind();
+    }
+
+    @Override
+    public int estimatedBytes() {
+        return delivery.estimatedBytes();
+    }
+
+    @Override
+    public boolean isFromSibling() {
+        return delivery.sender() != null;
+    }
+
+    @Override
+    public boolean isAwaited() {
+        return !delivery.replyTo().isOneWay();
+    }
+
+    /** Answers a copy of a request that has an outcome, or lets a request follow those that are held or handed back. */
+    @Override
+    public boolean tryEndOnArrival(EntityMailbox mailbox) {
+        mailbox.onRequestReceived(delivery);
+        if (delivery.replyTo() instanceof ActivationTell tell) {
+            tell.batch().onArrival();
+        }
+        if ((delivery.replyTo() instanceof ActivationTell && mailbox.isReplaced(delivery))
+                || mailbox.shard().recentOutcomes().tryAnswer(delivery)) {
+            return true;
+        }
+        Predicate<RequestDelivery> tryHandBack = mailbox.handBackQueued();
+        if (tryHandBack != null && tryHandBack.test(delivery)) {
+            return true;
+        }
+        return mailbox.tryFollowHeldTells(delivery);
+    }
+
+    @Override
+    public boolean offerTo(Predicate<RequestDelivery> tryTake) {
+        return tryTake.test(delivery);
+    }
+
+    @Override
+    public void startRecovery(EntityInstance instance) {
+        instance.recover(delivery.trace());
+        WakeupEntry.registerDuringRecovery(instance.mailbox(), delivery);
+    }
+
+    /** An erased entity is revived if it is a singleton, and by an outbox message that is not a late copy. */
+    @Override
+    public DormantResult offerToDormant(EntityInstance instance) {
+        EntityMailbox mailbox = instance.mailbox();
+        if (isKeepActive() && mailbox.hasLease()) {
+            mailbox.putBack(delivery);
+            return DormantResult.REVIVE;
+        } else if (!(delivery.key() instanceof OutboxMessageKey)) {
+            return DormantResult.HANDLE;
+        } else if (!mailbox.hasLease()) {
+            mailbox.holdOrRefuse(delivery);
+        } else if (!mailbox.shard().admission().tryTakeCopy(delivery, delivery.request(), instance)) {
+            mailbox.putBack(delivery);
+            return DormantResult.REVIVE;
+        }
+        return DormantResult.ANSWERED;
+    }
+
+    private boolean isKeepActive() {
+        return WatchKey.KEEP_ACTIVE.equals(delivery.key()) && WatchKey.NO_QUERY.equals(delivery.request());
+    }
+
+    @Override
+    public boolean needsOnActivate() {
+        return (delivery.key() == null && !delivery.isPipeResult()) || delivery.key() instanceof WatchKey;
+    }
+
+    @Override
+    public boolean canShareCommit() {
+        return delivery.isFromCaller() || delivery.key() instanceof OutboxMessageKey;
+    }
+
+    @Override
+    public boolean mustWaitForArchive(EntityInstance instance) {
+        return instance.mustWaitForArchive(delivery);
+    }
+
+    @Override
+    public @Nullable KeyedRequestId keyedId() {
+        return KeyedRequestId.of(delivery);
+    }
+
+    @Override
+    public boolean tryStart(EntityMailbox mailbox) {
+        if (delivery.key() instanceof WatchKey
+                || (delivery.key() instanceof IdempotencyKey
+                        && mailbox.findParked(Objects.requireNonNull(keyedId())) != null)) {
+            return true;
+        }
+        InputQueue queue = mailbox.queueIfPresent();
+        return !(queue != null && delivery.isFromCaller() && queue.tryQueueBehindBlocked(delivery))
+                && mailbox.tryStart(delivery);
+    }
+
+    @Override
+    public boolean claimStartWork(StartWork startWork) {
+        return startWork.claim(delivery);
+    }
+
+    @Override
+    public void handle(EntityInstance instance) {
+        instance.mailbox().shard().admission().handle(delivery, instance);
+    }
+
+    @Override
+    public void refuse(EntityMailbox mailbox, Refusal refusal, @Nullable Throwable cause) {
+        RequestRejector rejector = mailbox.entities().rejector();
+        if (mailbox.takeHandledAsk(delivery)) {
+            rejector.rejectStoppedAfterHandler(delivery);
+            return;
+        }
+        switch (refusal) {
+            case STASH_FULL ->
+                rejector.rejectOverloaded(
+                        delivery, mailbox.getOrCreateQueue().stash().requestCount());
+            case STOPPED -> rejector.rejectStopped(delivery);
+            case STORE_FAILED -> rejector.rejectBehindFailedWrite(delivery, Objects.requireNonNull(cause));
+            case BACKING_OFF -> refuseDuringBackoff(mailbox);
+            case AWAITING_LEASE -> {
+                if (!mailbox.tryHoldForLease(delivery)) {
+                    rejector.rejectStartWithoutLease(delivery);
+                }
+            }
+            case LEASE_LOST -> mailbox.holdOrRefuse(delivery);
+            case START_FAILED -> {
+                if (!UnreadValues.isRefusal(Objects.requireNonNull(cause)) || !tryRefuseAsUnread(mailbox)) {
+                    rejector.rejectStartFailed(delivery, cause);
+                }
+            }
+        }
+    }
+
+    /** Returns false unless the entity's data needs a newer release. A tell then waits for that release. */
+    private boolean tryRefuseAsUnread(EntityMailbox mailbox) {
+        LocalEntities entities = mailbox.entities();
+        String reason = entities.restartTracker().unreadReason(mailbox.entityId());
+        if (reason == null) {
+            return false;
+        }
+        RolloutGuard rollout = entities.typeContext().rollout();
+        rollout.unreadValues().reportStopped(mailbox.entityId());
+        if (mailbox.letsWait(RequestObstacle.ROLLOUT, delivery)) {
+            awaitRestart(mailbox);
+            mailbox.getOrCreateWaitingTells().onStopped(RequestObstacle.ROLLOUT);
+        } else {
+            entities.rejector().rejectUnread(delivery, reason, rollout.hasOtherMembers());
+        }
+        return true;
+    }
+
+    private void refuseDuringBackoff(EntityMailbox mailbox) {
+        if (tryRefuseAsUnread(mailbox)) {
+            return;
+        }
+        LocalEntities entities = mailbox.entities();
+        boolean mayRecover = mailbox.hasTellsAwaitingStore()
+                || entities.restartTracker().failureStreak(mailbox.entityId()).keepsTells();
+        if (!mailbox.letsWait(mayRecover ? RequestObstacle.RESTART_BACKOFF : RequestObstacle.ENTITY_BROKEN, delivery)) {
+            entities.rejector().rejectDuringBackoff(delivery);
+        } else {
+            awaitRestart(mailbox);
+        }
+    }
+
+    /** A tell from {@code onActivate} does not exempt later restarts from the backoff, because each may send another. */
+    void awaitRestart(EntityMailbox mailbox) {
+        mailbox.stashOrRefuse(this);
+        if (!(delivery.replyTo() instanceof ActivationTell)) {
+            mailbox.getOrCreateQueue().stash().markBackedOff();
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package dev.muster.entities.entity;
+
+import dev.muster.entities.behavior.BehaviorOutput;
+import dev.muster.entities.behavior.DeliveryTracker;
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.behavior.WriteBlockedException;
+import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.entities.foundation.request.ActivationTell;
+import dev.muster.entities.storage.EntityStorage;
+import dev.muster.entityapi.codec.ReleaseMismatchException;
+import dev.muster.sharding.RequestContext;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes a turn's write before any output is performed, so that a failure to encode leaves no partial effects. */
+final class WriteEncoder {
+    private WriteEncoder() {}
+
+    /**
+     * Returns the encoded write, or null if the turn stores nothing. For an erasure, it only checks that the entity can
+     * be erased now.
+     *
+     * @throws ReleaseMismatchException if some member could not read the stored data
+     * @throws WriteBlockedException if pending outbox messages have to be delivered first
+     * @throws ErasureOvertakenException if an erasure would remove the write of a later request
+     * @throws ErasureHeldException if an earlier tell, which is waiting, would erase the events
+     */
+    static EntityStorage.@Nullable EncodedWrite encode(Turn turn) {
+        EntityMailbox mailbox = turn.instance().mailbox();
+        WaitingTells waiting = mailbox.waitingTellsIfPresent();
+        if (waiting == null || !(turn instanceof RequestTurn request) || turn.replyTo() instanceof ActivationTell) {
+            return encodeEffect(turn);
+        }
+        boolean writes = turn.effect() instanceof BehaviorOutput.Persist
+                || turn.effect() instanceof BehaviorOutput.Save
+                || turn.effect() instanceof BehaviorOutput.Erase;
+        // Refusing the write of a handler that has changed another entity would leave its work half done.
+        if (writes && mailbox.holdsTellsForRollout() && !mailbox.holdsErasingTell() && !turn.mayHaveOutsideEffect()) {
+            throw new ReleaseMismatchException("an earlier tell is waiting for the end of a rollout");
+        }
+        EntityStorage.EncodedWrite write = encodeEffect(turn);
+        if (turn.isFromCaller() && (writes || request.delivery().isTell() || request.hasStartedWork())) {
+            waiting.onOvertakenBy(request.delivery());
+        }
+        return write;
+    }
+
+    private static EntityStorage.@Nullable EncodedWrite encodeEffect(Turn turn) {
+        EntityInstance instance = turn.instance();
+        EntityTypeContext typeContext = instance.typeContext();
+        EntityStorage storage = instance.storage();
+        BehaviorOutput effect = Objects.requireNonNull(turn.effect());
+        typeContext.environment().checkEffect(effect);
+        if (turn.isFromCaller()) {
+            typeContext.rollout().onCall();
+        }
+        if (effect instanceof BehaviorOutput.Persist persist) {
+            if (turn instanceof RequestTurn && instance.mailbox().holdsErasingTell()) {
+                throw new ErasureHeldException("a consumer may need its events, and later writes wait behind it");
+            }
+            List<Object> toApply = typeContext.protocol().detachFromState(persist.events());
+            RequestContext stored = turn.context().isEmpty()
+                    ? turn.context()
+                    : turn.context().only(instance.behavior().handlers().storedContextKeys());
+            return storage.persist(persist.events(), stored, () -> prepareDeliveryChanges(turn, toApply));
+        }
+        if (effect instanceof BehaviorOutput.Save save) {
+            return storage.save(save.state(), () -> prepareFullDeliveryState(turn));
+        }
+        if (effect instanceof BehaviorOutput.StoreDeliveryState) {
+            return typeContext.protocol().isDurable()
+                    ? storage.saveUnchanged(instance.behavior().state(), () -> prepareFullDeliveryState(turn))
+                    : storage.persist(List.of(), RequestContext.empty(), () -> prepareDeliveryChanges(turn, List.of()));
+        }
+        Backlog backlog = instance.mailbox().backlogIfPresent();
+        if (backlog != null
+                && effect instanceof BehaviorOutput.DeferReply
+                && turn.isFromCaller()
+                && (backlog.isPassing(turn.input()) || !backlog.isRunning(turn.input()))) {
+            backlog.onPassedWithoutReply();
+        }
+        if (backlog != null && effect instanceof BehaviorOutput.Erase) {
+            requireOwnTurn(turn);
+            if (backlog.mustNotErase(turn.input())) {
+                throw new WriteBlockedException("a later message has changed it", true, () -> true);
+            }
+        }
+        ErasureOrder.checkWithoutWrite(turn);
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        if (effect instanceof BehaviorOutput.Erase
+                && tracker != null
+                && typeContext.environment().waitsForOutbox()) {
+            instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
+            tracker.requireErasable();
+            turn.requireErasable();
+        }
+        return null;
+    }
+
+    private static void requireOwnTurn(Turn turn) {
+        if (turn.isPassing()) {
+            throw new WriteBlockedException("an earlier tell is waiting", false, () -> true);
+        }
+    }
+
+    /**
+     * Returns the changes to the delivery state that this write must store, after checking that all releases can read
+     * them. Applies the events as late as possible.
+     */
+    private static DeliveryRecord prepareDeliveryChanges(Turn turn, List<Object> events) {
+        EntityInstance instance = turn.instance();
+        EntityTypeContext typeContext = instance.typeContext();
+        EntityBehavior behavior = instance.behavior();
+        requireOwnTurn(turn);
+        ErasureOrder.requireNoHold(turn);
+        String trace = turn.observation().beginWrite();
+        DeliveryTracker tracker = behavior.pendingDeliveryEntries().isEmpty()
+                ? instance.trackerIfPresent()
+                : instance.getOrCreateTracker();
+        if (tracker == null) {
+            applyEvents(turn, events);
+            return DeliveryRecord.EMPTY;
+        }
+        ReleaseGate.checkRequests(typeContext, behavior.pendingDeliveryEntries());
+        Class<?> requestType = tracker.storedReplyRequestType();
+        boolean mustCheckReply =
+                requestType != null && typeContext.rollout().mayRefuseReply(typeContext.protocol(), requestType);
+        if (mustCheckReply && !events.isEmpty()) { // The reply depends on the next state, so this check follows apply.
+            instance.storage().backUpState(instance);
+        }
+        DeliveryRecord changes = tracker.prepareWrite(
+                behavior,
+                typeContext.environment().now(),
+                turn.waitsForRoom(),
+                turn.unrepeatableRequest(),
+                trace,
+                () -> applyEvents(turn, events));
+        if (mustCheckReply) {
+            ReleaseGate.checkReply(typeContext, changes, requestType);
+        }
+        ErasureOrder.prepareWrite(turn, tracker);
+        instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
+        return tracker.pendingChanges();
+    }
+
+    private static void applyEvents(Turn turn, List<Object> events) {
+        if (!events.isEmpty()) {
+            turn.observation().runInScope(() -> {
+                EntityBehavior behavior = turn.instance().behavior();
+                Throwable failure = turn.context().isEmpty() // A replay has no context either.
+                        ? behavior.applyPendingEvents(events)
+                        : RequestContext.empty()
+                                .<@Nullable Throwable>runAsCurrent(() -> behavior.applyPendingEvents(events));
+                if (failure != null) {
+                    throw new DeliveryTracker.WriteAbortedException(failure);
+                }
+                return events;
+            });
+        }
+    }
+
+    /** A durable-state entity stores its whole delivery state with each write. */
+    private static DeliveryRecord prepareFullDeliveryState(Turn turn) {
+        prepareDeliveryChanges(turn, List.of());
+        DeliveryTracker tracker = turn.instance().trackerIfPresent();
+        return tracker == null ? DeliveryRecord.EMPTY : tracker.snapshotAfterPendingWrite();
+    }
+}

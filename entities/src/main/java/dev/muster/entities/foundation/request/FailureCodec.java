@@ -1,0 +1,268 @@
+package dev.muster.entities.foundation.request;
+
+import static dev.muster.sharding.RequestOutcome.NOT_APPLIED;
+import static dev.muster.sharding.RequestOutcome.UNKNOWN;
+
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.entityapi.spi.RejectionCodes;
+import dev.muster.membership.wire.Unicode;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestOutcome;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Translates between typed failures and their form on the wire and in the store: a status, a text and a value.
+ *
+ * <p>The statuses are too coarse for some decisions, and earlier releases reject a status that they do not know. The
+ * finer distinctions therefore travel in the text or the value. <b>The texts in this class are part of the protocol and
+ * must never be reworded.</b> No other class may interpret the text of a failure.
+ *
+ * <p>Each marker counts only under its own status. A handler chooses the text of a {@link ReplyStatus#REJECTED} reply,
+ * so that text is never examined, and the distinctions between rejections are in the value, which a handler cannot set.
+ *
+ * <p>The value of a rejection with a code is the byte {@code CODED}, the length of the code, and the code in ASCII. What
+ * follows is ignored, so a stored reply can append its {@link RequestFingerprint}. Every release takes a stored value of
+ * exactly a fingerprint's size for a fingerprint, so such a value gets one byte of padding. The first byte is
+ * {@code CODED_AND_APPLIED} instead if the request has taken effect, as the run of an undone workflow has.
+ */
+public final class FailureCodec {
+    private static final byte KEY_REUSED = 1;
+    private static final byte KEY_FROM_THE_FUTURE = 2;
+    private static final byte CODED = 3;
+    private static final byte CODED_AND_APPLIED = 4;
+    private static final int CODE_OFFSET = 2;
+
+    private static final String HANDLED = "handled";
+    private static final String REFUSED = "refused by checkRequests(...): ";
+    private static final String NOTHING_DONE = "; nothing was done";
+    private static final String OVERTAKEN = "; nothing was done, and later requests have gone ahead";
+    private static final String EVICTED = " requests waiting for a deferred reply";
+    private static final Pattern PROBES = Pattern.compile(" \\[waits for ([0-9a-f]{1,16}(?: [0-9a-f]{1,16}){0,31})]$");
+
+    /** The endings of the texts that return a parked request. Each follows the entity's label. */
+    private static final List<String> RETURN_ENDINGS = Arrays.stream(ReturnCause.values())
+            .map(cause -> cause.text)
+            .flatMap(text -> Stream.of("] " + text, "] " + text + NOTHING_DONE))
+            .toList();
+
+    /** Why a request whose handler has run and deferred its reply is returned to its sender for a retry. */
+    public enum ReturnCause {
+        STOPPED("was stopped before it replied"),
+        WRITE_POSTPONED("cannot yet store the write that its reply depends on"),
+        WRITE_DISCARDED("has discarded the write that its reply depended on"),
+        SUPERSEDED("has received a later message");
+
+        private final String text;
+
+        ReturnCause(String text) {
+            this.text = text;
+        }
+    }
+
+    /** The reason with which an outbox message is rejected when an operator discards it. */
+    public static final String DISCARDED = "discarded by an operator";
+
+    /** The code with which an outbox message is rejected when its receiver has handled it, and was erased before replying. */
+    public static final String RECEIVER_ERASED = "receiver-erased";
+
+    /** The code with which an outbox message is rejected if its erasure would remove the write of a later request. */
+    public static final String ERASURE_OVERTAKEN = "erasure-overtaken";
+
+    private static final String RETIRED_START = "the entity type ";
+    private static final String RETIRED_END = " is retired";
+
+    private FailureCodec() {}
+
+    /** Returns the reason with which an outbox message to a retired entity type is rejected. */
+    public static String retiredReason(String typeName) {
+        return RETIRED_START + typeName + RETIRED_END;
+    }
+
+    /** Returns whether Muster has rejected an outbox message with this reason in place of its receiver. */
+    public static boolean isUndeliveredReason(String reason) {
+        return reason.equals(DISCARDED) || (reason.startsWith(RETIRED_START) && reason.endsWith(RETIRED_END));
+    }
+
+    /** Encodes a handler's rejection. */
+    public static EncodedReply rejected(@Nullable String code, String text) {
+        return rejected(code, text, false);
+    }
+
+    /** Encodes a rejection. Only one with a code can state that the request has taken effect. */
+    public static EncodedReply rejected(@Nullable String code, String text, boolean isApplied) {
+        if (code == null) {
+            return EncodedReply.failure(ReplyStatus.REJECTED, text);
+        }
+        int size = CODE_OFFSET + code.length();
+        ByteBuffer value = ByteBuffer.allocate(size == RequestFingerprint.BYTES ? size + 1 : size)
+                .put(isApplied ? CODED_AND_APPLIED : CODED)
+                .put((byte) code.length())
+                .put(code.getBytes(StandardCharsets.US_ASCII));
+        return new EncodedReply(ReplyStatus.REJECTED, text, new Cbor(value.array()));
+    }
+
+    /** Returns the code in the value of a rejection, or null if it has none or a malformed one. */
+    public static @Nullable String decodeCode(Cbor value) {
+        byte[] bytes = value.bytes();
+        if (bytes.length <= CODE_OFFSET
+                || bytes.length == RequestFingerprint.BYTES
+                || (bytes[0] != CODED && bytes[0] != CODED_AND_APPLIED)) {
+            return null;
+        }
+        int length = Byte.toUnsignedInt(bytes[1]);
+        if (length > bytes.length - CODE_OFFSET) {
+            return null;
+        }
+        String code = new String(bytes, CODE_OFFSET, length, StandardCharsets.US_ASCII);
+        return RejectionCodes.isValid(code) ? code : null;
+    }
+
+    /** Returns whether the value of a rejection states that the request has taken effect. */
+    public static boolean isApplied(Cbor value) {
+        return decodeCode(value) != null && value.bytes()[0] == CODED_AND_APPLIED;
+    }
+
+    public static EncodedReply keyReused(String text) {
+        return new EncodedReply(ReplyStatus.REJECTED, text, new Cbor(new byte[] {KEY_REUSED}));
+    }
+
+    public static EncodedReply keyFromTheFuture(String text) {
+        return new EncodedReply(ReplyStatus.REJECTED, text, new Cbor(new byte[] {KEY_FROM_THE_FUTURE}));
+    }
+
+    /** Encodes {@link InboxNotice.AlreadyHandled}. */
+    public static EncodedReply alreadyHandled() {
+        return EncodedReply.failure(ReplyStatus.FORGOTTEN, HANDLED);
+    }
+
+    /** Encodes {@link InboxNotice.Challenge}. */
+    public static EncodedReply challenge(long token) {
+        return EncodedReply.failure(ReplyStatus.FORGOTTEN, Long.toString(token));
+    }
+
+    /** Encodes {@link InboxNotice.Refused}. Earlier releases take it for a challenge, and return the token. */
+    public static EncodedReply refused(long token, String reason) {
+        String text = Unicode.truncate(REFUSED + reason, EncodedReply.MAX_TEXT_LENGTH);
+        return new EncodedReply(
+                ReplyStatus.FORGOTTEN, Long.toString(token), new Cbor(text.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Returns whether the description of a message's last failure is that of {@link InboxNotice.Refused}. */
+    public static boolean describesRefusal(String description) {
+        return description.contains(REFUSED);
+    }
+
+    /** Encodes {@link InboxNotice.ErasureBlocked}, with 1 to 32 probes. */
+    public static EncodedReply erasureBlocked(String text, List<Long> probes) {
+        String marker = probes.stream().map(Long::toHexString).collect(Collectors.joining(" ", " [waits for ", "]"));
+        return EncodedReply.failure(ReplyStatus.OVERLOADED, appendMarker(text, marker));
+    }
+
+    /** Encodes the failure of a parked request that has to make room for a newer one. */
+    public static EncodedReply evicted(String entityLabel, int limit, boolean isKeyed) {
+        return EncodedReply.failure(
+                ReplyStatus.OVERLOADED, entityLabel + " has more than " + limit + (isKeyed ? " keyed" : "") + EVICTED);
+    }
+
+    /** Returns the text of a {@link ReplyStatus#NOT_OWNER} reply with the reason {@link FailureReason#OVERTAKEN}. */
+    public static String overtakenText(String text) {
+        return appendMarker(text, OVERTAKEN);
+    }
+
+    /** Returns the text with which {@link ReplyTo#requestRetry} returns a parked request. */
+    public static String returnText(RequestDelivery parked, ReturnCause cause) {
+        return parked.label() + " " + cause.text;
+    }
+
+    /** Shortens the text if necessary, because a reply that is too long loses its end. */
+    private static String appendMarker(String text, String marker) {
+        return Unicode.truncate(text, EncodedReply.MAX_TEXT_LENGTH - marker.length()) + marker;
+    }
+
+    /** Decodes a reply that is not a success. */
+    public static RequestFailure decode(EncodedReply reply) {
+        return decode(reply.status(), reply.text(), reply.value());
+    }
+
+    /** Decodes a failure that has not left this node, and whose text has therefore not been shortened. */
+    public static RequestFailure decode(ReplyStatus status, String text) {
+        return decode(status, text, Cbor.EMPTY);
+    }
+
+    private static RequestFailure decode(ReplyStatus status, String text, Cbor value) {
+        return switch (status) {
+            case SUCCESS -> throw new AssertionError("SUCCESS is not a failure: " + text);
+            case REJECTED ->
+                new RequestFailure(
+                        decodeRejection(value),
+                        isApplied(value)
+                                ? RequestOutcome.APPLIED
+                                : unknownIf(decodeRejection(value) == FailureReason.KEY_REUSED),
+                        text,
+                        null,
+                        decodeCode(value));
+            case ENTITY_FAILED -> new RequestFailure(FailureReason.ENTITY_FAILED, UNKNOWN, text, null);
+            case WRITE_FAILED -> new RequestFailure(FailureReason.WRITE_FAILED, UNKNOWN, text, null);
+            case UNSERIALIZABLE -> new RequestFailure(FailureReason.UNSERIALIZABLE, UNKNOWN, text, null);
+            case OVERLOADED ->
+                new RequestFailure(
+                        FailureReason.OVERLOADED, unknownIf(text.endsWith(EVICTED)), text, decodeProbes(text));
+            case NOT_OWNER, NOT_YET ->
+                new RequestFailure(
+                        status == ReplyStatus.NOT_OWNER && text.endsWith(OVERTAKEN)
+                                ? FailureReason.OVERTAKEN
+                                : FailureReason.UNAVAILABLE,
+                        unknownIf(RETURN_ENDINGS.stream().anyMatch(text::endsWith)),
+                        text,
+                        null);
+            case FORGOTTEN ->
+                value.size() > 0 && decodeForgotten(text) instanceof InboxNotice.Challenge challenge
+                        ? new RequestFailure(
+                                FailureReason.REJECTED,
+                                NOT_APPLIED,
+                                new String(value.bytes(), StandardCharsets.UTF_8),
+                                new InboxNotice.Refused(challenge.token()))
+                        : new RequestFailure(FailureReason.KEY_EXPIRED, UNKNOWN, text, decodeForgotten(text));
+        };
+    }
+
+    private static RequestOutcome unknownIf(boolean mayHaveRun) {
+        return mayHaveRun ? UNKNOWN : NOT_APPLIED;
+    }
+
+    private static FailureReason decodeRejection(Cbor value) {
+        return switch (value.size() == 1 ? value.bytes()[0] : 0) {
+            case KEY_REUSED -> FailureReason.KEY_REUSED;
+            case KEY_FROM_THE_FUTURE -> FailureReason.KEY_FROM_THE_FUTURE;
+            default -> FailureReason.REJECTED;
+        };
+    }
+
+    private static @Nullable InboxNotice decodeProbes(String text) {
+        Matcher probes = PROBES.matcher(text);
+        return probes.find()
+                ? new InboxNotice.ErasureBlocked(Arrays.stream(probes.group(1).split(" "))
+                        .map(probe -> Long.parseUnsignedLong(probe, 16))
+                        .toList())
+                : null;
+    }
+
+    private static @Nullable InboxNotice decodeForgotten(String text) {
+        if (text.equals(HANDLED)) {
+            return new InboxNotice.AlreadyHandled();
+        }
+        try {
+            return new InboxNotice.Challenge(Long.parseLong(text));
+        } catch (NumberFormatException sentence) { // The reply to a caller whose idempotency key has expired.
+            return null;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package dev.muster.entities.foundation.request;
+
+import dev.muster.sharding.AskTimeout;
+import dev.muster.sharding.EntityException;
+import dev.muster.sharding.FailureReason;
+import dev.muster.sharding.RequestOutcome;
+import dev.muster.sharding.RequestRejected;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The failure of one attempt, as {@link FailureCodec} decodes it from a reply.
+ *
+ * @param message the text for the log; no decision depends on it
+ * @param notice not null if the failure is addressed to the sender's outbox
+ * @param code not null if the handler rejected the request with a code
+ */
+public record RequestFailure(
+        FailureReason reason,
+        RequestOutcome outcome,
+        String message,
+        @Nullable InboxNotice notice,
+        @Nullable String code) {
+
+    public RequestFailure(FailureReason reason, RequestOutcome outcome, String message, @Nullable InboxNotice notice) {
+        this(reason, outcome, message, notice, null);
+    }
+
+    public EntityException toException() {
+        return code == null
+                ? EntityException.of(reason, outcome, message)
+                : RequestRejected.withCode(code, message, outcome);
+    }
+
+    /** Returns whether the entity has answered for all attempts with the idempotency key, and not only for one. */
+    static boolean coversEarlierAttempts(FailureReason reason) {
+        // A key from the future is refused without a stored reply, so an earlier attempt that arrives late could still
+        // run. An entity that has failed may not even have read its stored replies.
+        return reason == FailureReason.REJECTED
+                || reason == FailureReason.KEY_REUSED
+                || reason == FailureReason.KEY_EXPIRED;
+    }
+
+    /** Returns the failure to report if the handler has run for an earlier attempt and has deferred its reply. */
+    public static EntityException afterParkedAttempt(EntityException last) {
+        if (last.outcome() != RequestOutcome.NOT_APPLIED || coversEarlierAttempts(last.reason())) {
+            return last;
+        }
+        if (last instanceof AskTimeout timeout) {
+            return withWait(timeout, timeout.timeout(), RequestOutcome.UNKNOWN);
+        }
+        return EntityException.of(
+                last.reason(),
+                RequestOutcome.UNKNOWN,
+                "The outcome is unknown, because the handler ran for an earlier attempt. The last attempt failed: "
+                        + last.getMessage());
+    }
+
+    /** Returns a copy of a timeout with another duration and outcome. */
+    static AskTimeout withWait(AskTimeout last, Duration waited, RequestOutcome outcome) {
+        return new AskTimeout(
+                new AskTimeout.Circumstances(
+                        last.entity(),
+                        last.request(),
+                        waited,
+                        last.shard(),
+                        last.owner().orElse(null),
+                        last.progress()),
+                outcome);
+    }
+}

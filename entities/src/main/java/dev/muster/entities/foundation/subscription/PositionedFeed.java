@@ -1,0 +1,12 @@
+package dev.muster.entities.foundation.subscription;
+
+import dev.muster.sharding.Feed;
+import dev.muster.sharding.FeedPosition;
+import org.jspecify.annotations.Nullable;
+
+/** A feed that stays a feed after {@link #after}, so that a stream of it can be resumed at a later position. */
+public interface PositionedFeed<T> extends Feed<T> {
+    /** Returns the position that was given to {@link #after}, or null if the feed starts from now. */
+    @Nullable
+    FeedPosition start();
+}

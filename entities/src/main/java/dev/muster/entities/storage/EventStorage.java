@@ -1,0 +1,340 @@
+package dev.muster.entities.storage;
+
+import dev.muster.entities.behavior.DeliveryTracker;
+import dev.muster.entities.behavior.EntityBehavior;
+import dev.muster.entities.delivery.DeliveryEntry;
+import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.entities.delivery.StoredReply;
+import dev.muster.entities.foundation.memory.MemoryBudget;
+import dev.muster.entities.foundation.request.ContextText;
+import dev.muster.entities.journal.JournalSession;
+import dev.muster.entities.journal.SystemStore;
+import dev.muster.entities.lifecycle.StoreResult;
+import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.protocol.Envelope;
+import dev.muster.membership.store.RejectedWriteException;
+import dev.muster.sharding.RequestContext;
+import dev.muster.sharding.UnserializableMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores an event-sourced entity's events. {@link EventRecovery} loads them, and {@link SnapshotWriter} saves the
+ * snapshots and deletes what they replace.
+ *
+ * <p>The three classes are not thread safe. They run as part of the entity's activation: each result of the journal
+ * returns through its mailbox, as a {@link Continuation} or a {@link Report}. So an entity needs no actor, and the
+ * user's {@code apply} and upcasts run on the entity threads.
+ */
+final class EventStorage implements EntityStorage {
+    private final Client entity;
+    private final TypeStorage type;
+    private final SystemStore store;
+    private final MemoryBudget budget;
+    private final SnapshotWriter snapshots = new SnapshotWriter(this);
+
+    /** Null until recovery starts. Each attempt to recover has its own. */
+    private @Nullable JournalSession session;
+
+    /** Null once recovery has ended. */
+    private @Nullable EventRecovery recovery;
+
+    /** The number of the last entry, including those of a write that is in progress. */
+    private long lastSequenceNr;
+
+    /** The last entry of a write that has been rewound, which its next attempt must not count again. */
+    private long countedToNr;
+
+    /** Undoes {@code apply} for the write that is being prepared. Null unless that write may still be discarded. */
+    private @Nullable Consumer<EntityBehavior> undoApply;
+
+    private @Nullable UnreadableData unreadableData;
+    private boolean isErasing;
+
+    EventStorage(Client entity, TypeStorage type, SystemStore store, MemoryBudget budget) {
+        this.entity = entity;
+        this.type = type;
+        this.store = store;
+        this.budget = budget;
+    }
+
+    @Override
+    public SystemStore store() {
+        return store;
+    }
+
+    @Override
+    public String displayName() {
+        return "the journal";
+    }
+
+    @Override
+    public long lastSequenceNr() {
+        return lastSequenceNr;
+    }
+
+    @Override
+    public long fencedVersion() {
+        return store.hasFences() ? lastSequenceNr : UNKNOWN_VERSION;
+    }
+
+    @Override
+    public void rewindTo(long version, Consumer<Boolean> onChecked) {
+        whenComplete(
+                openNewSession().acquireFence(version + 1),
+                highestNr -> {
+                    countedToNr = Math.max(countedToNr, lastSequenceNr);
+                    lastSequenceNr = highestNr;
+                    onChecked.accept(highestNr == version);
+                },
+                cause -> report(StoreResult.FAILED, cause));
+    }
+
+    @Override
+    public boolean isErased() {
+        return lastSequenceNr > 0 && lastSequenceNr == erasedAtNr();
+    }
+
+    @Override
+    public long erasedAtNr() {
+        return snapshots.erasedAtNr();
+    }
+
+    @Override
+    public @Nullable UnreadableData unreadableData() {
+        return unreadableData;
+    }
+
+    void markUnreadable(Throwable cause) {
+        unreadableData = UnreadableData.of(cause);
+    }
+
+    @Override
+    public void recover(Instance instance) {
+        EventRecovery started = new EventRecovery(this, instance);
+        recovery = started;
+        started.start();
+    }
+
+    @Override
+    public EncodedWrite persist(List<Object> events, RequestContext context, Supplier<DeliveryRecord> deliveryChanges) {
+        List<Envelope> stored = new ArrayList<>(events.size() + 1);
+        int contextBytes = context.isEmpty() ? 0 : ContextText.encode(context).length();
+        int bytes = 0;
+        for (Object event : events) {
+            EncodedValue encoded = type.rollout().encodeEvent(type.protocol(), event);
+            bytes += encoded.cbor().size() + contextBytes;
+            stored.add(new StoredEvent(type.protocol().name(), encoded, context));
+        }
+        DeliveryRecord changes = deliveryChanges.get();
+        if (!changes.isEmpty()) {
+            stored.add(new StoredDeliveryState(changes));
+        }
+        return new EncodedWrite(bytes, stored, () -> append(stored));
+    }
+
+    /** The result has the form of any other write: its events, and then one entry with all other changes. */
+    @Override
+    public EncodedWrite combine(List<EncodedWrite> writes) {
+        List<Envelope> stored = new ArrayList<>();
+        List<StoredReply> replies = new ArrayList<>();
+        List<DeliveryEntry> changes = new ArrayList<>();
+        int bytes = 0;
+        for (EncodedWrite write : writes) {
+            bytes += write.bytes();
+            for (Envelope entry : write.journalEntries()) {
+                if (entry instanceof StoredDeliveryState delivery) {
+                    replies.addAll(delivery.part().replies());
+                    changes.addAll(delivery.part().entries());
+                } else {
+                    stored.add(entry);
+                }
+            }
+        }
+        if (!replies.isEmpty() || !changes.isEmpty()) {
+            stored.add(new StoredDeliveryState(new DeliveryRecord(0, replies, changes)));
+        }
+        return new EncodedWrite(bytes, stored, () -> append(stored));
+    }
+
+    @Override
+    public void onWriteAccepted() {
+        undoApply = null;
+    }
+
+    @Override
+    public void backUpState(Instance instance) {
+        if (type.protocol().hasMutableState()) {
+            try {
+                StateBackup backup = new StateBackup(
+                        type.protocol(),
+                        type.protocol().encodeSnapshot(instance.behavior().state()));
+                undoApply = behavior -> behavior.restoreState(backup.restore(behavior.state()));
+            } catch (UnserializableMessage unserializable) { // Such an entity works without snapshots.
+                undoApply = behavior -> {
+                    throw unserializable;
+                };
+            }
+        }
+    }
+
+    @Override
+    public void restoreCommittedState(Instance instance) {
+        if (undoApply != null) {
+            undoApply.accept(instance.behavior());
+            undoApply = null;
+        }
+    }
+
+    @Override
+    public void afterCommit(Instance instance) {
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        snapshots.saveIfDue(instance, lastSequenceNr, type.snapshots().every(), tracker == null ? 0 : tracker.size());
+    }
+
+    @Override
+    public void abortLongRecovery() {
+        if (recovery != null) {
+            recovery.abortIfLongReplay();
+        }
+    }
+
+    /**
+     * Deletes the events first, because the journal does that atomically and only for the owner. From then on the
+     * entity counts as erased, and any snapshot left behind belongs to an earlier generation. Unless the store
+     * removes the snapshots itself, they are deleted next, and no save may be in flight that could land afterward.
+     */
+    @Override
+    public void erase() {
+        isErasing = true;
+        long endNr = EntityGenerations.generationEnd(lastSequenceNr);
+        if (store.store().erasesSnapshots()) {
+            reportWhenComplete(session().deleteTo(endNr));
+            return;
+        }
+        Consumer<Throwable> onFailure = cause -> report(StoreResult.FAILED, cause);
+        whenComplete(
+                session().whenSavesEnded(),
+                saved -> whenComplete(
+                        session().deleteTo(endNr),
+                        deleted -> reportWhenComplete(snapshots.deleteAllUpTo(endNr)),
+                        onFailure),
+                onFailure);
+    }
+
+    @Override
+    public void close() {
+        endRecovery();
+        if (session != null) {
+            session.close();
+        }
+    }
+
+    Client entity() {
+        return entity;
+    }
+
+    TypeStorage type() {
+        return type;
+    }
+
+    MemoryBudget budget() {
+        return budget;
+    }
+
+    SnapshotWriter snapshots() {
+        return snapshots;
+    }
+
+    JournalSession session() {
+        return Objects.requireNonNull(session, "recovery has not started");
+    }
+
+    /** Replaces the session of an earlier attempt to recover, if there was one. */
+    JournalSession openNewSession() {
+        if (session != null) {
+            session.close();
+        }
+        session = store.openJournal(TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId()));
+        return session;
+    }
+
+    boolean isErasing() {
+        return isErasing;
+    }
+
+    boolean isRecovering() {
+        return recovery != null;
+    }
+
+    void onRecovered(long highestSequenceNr) {
+        lastSequenceNr = highestSequenceNr;
+        report(StoreResult.SUCCEEDED, null);
+    }
+
+    /** Ends the recovery, if one is running, and sends the result to the entity. */
+    void report(StoreResult result, @Nullable Throwable cause) {
+        endRecovery();
+        entity.tell(new Report(this, result, cause));
+    }
+
+    /** Runs a step as part of the activation, unless this storage is closed by then. Thread safe. */
+    void runLater(Runnable step) {
+        entity.tell(new Continuation(this, step));
+    }
+
+    /** Handles the outcome of an operation as part of the activation, unless this storage is closed by then. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The continuation carries the outcome.
+    <T> void whenComplete(CompletableFuture<T> operation, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
+        operation.whenComplete((result, failure) ->
+                runLater(failure == null ? () -> onSuccess.accept(result) : () -> onFailure.accept(unwrap(failure))));
+    }
+
+    private void append(List<Envelope> entries) {
+        long firstNr = lastSequenceNr + 1;
+        for (Envelope entry : entries) {
+            lastSequenceNr++;
+            if (lastSequenceNr > countedToNr) {
+                snapshots.count(lastSequenceNr, entry);
+            }
+        }
+        reportWhenComplete(type.rollout()
+                .narrowerReaders()
+                .startWrite(
+                        () -> entries.stream()
+                                .filter(StoredEvent.class::isInstance)
+                                .map(entry -> ((StoredEvent) entry).event()),
+                        () -> session().append(firstNr, entries)));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The report carries the outcome.
+    private void reportWhenComplete(CompletableFuture<?> operation) {
+        operation.whenComplete((result, failure) -> entity.tell(
+                failure == null ? new Report(this, StoreResult.SUCCEEDED, null) : toReport(unwrap(failure))));
+    }
+
+    private Report toReport(Throwable failure) {
+        return failure instanceof RejectedWriteException
+                ? new Report(this, StoreResult.REJECTED, failure.getCause())
+                : new Report(this, StoreResult.FAILED, failure);
+    }
+
+    private void endRecovery() {
+        EventRecovery ended = recovery;
+        if (ended != null) {
+            recovery = null;
+            ended.end();
+        }
+    }
+
+    static Throwable unwrap(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return failure instanceof CompletionException && cause != null ? cause : failure;
+    }
+}

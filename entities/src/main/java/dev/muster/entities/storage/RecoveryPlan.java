@@ -1,0 +1,113 @@
+package dev.muster.entities.storage;
+
+import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.entityapi.protocol.SnapshotSchema.Usability;
+import dev.muster.entityapi.schema.UnreadComponent;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines which snapshot an entity recovers from, and which slot its new snapshots go to. That is the slot that has
+ * a snapshot with the current schema, or else the one with the older snapshot, so that another release's snapshots
+ * survive. After recovery, and once no other release is running, new snapshots go to the first slot, which every
+ * release reads.
+ *
+ * @param startSnapshot the snapshot to start from; null to replay all events
+ * @param slot the slot for new snapshots
+ * @param isOwnSlot whether that slot holds a snapshot with the current schema
+ * @param unusedSnapshotsUpTo the highest sequence number of a snapshot that was not chosen; 0 if there is none
+ * @param hasForeignSnapshots whether the other slot holds a snapshot
+ * @param unreadField a newer release's Protobuf field that makes a snapshot unusable; null if there is none
+ */
+record RecoveryPlan(
+        @Nullable Candidate startSnapshot,
+        SnapshotSlot slot,
+        boolean isOwnSlot,
+        long unusedSnapshotsUpTo,
+        boolean hasForeignSnapshots,
+        @Nullable UnreadComponent unreadField) {
+    /** The plan for an entity without snapshots. */
+    static final RecoveryPlan ALL_EVENTS = new RecoveryPlan(null, SnapshotSlot.FIRST, false, 0, false, null);
+
+    /**
+     * The newest snapshot in one slot.
+     *
+     * @param state the state, converted to the current schema; null if the snapshot is unusable
+     * @param deliveryState the delivery state stored with it
+     * @param isPartial see {@link dev.muster.entityapi.protocol.SnapshotSchema#isPartial}
+     * @param unreadField a newer release's Protobuf field that makes it unusable; null if there is none
+     */
+    record Candidate(
+            SnapshotSlot slot,
+            long sequenceNr,
+            Usability usability,
+            @Nullable Object state,
+            DeliveryRecord deliveryState,
+            boolean isPartial,
+            @Nullable UnreadComponent unreadField) {}
+
+    /**
+     * Chooses among the snapshots that were found.
+     *
+     * @param areEventsMissing whether an earlier attempt found a gap in the events, so that a snapshot is accepted even
+     *     if the state would normally be rebuilt instead
+     */
+    static RecoveryPlan of(List<Candidate> candidates, boolean areEventsMissing) {
+        Candidate startSnapshot = newest(
+                candidates,
+                candidate -> areEventsMissing ? candidate.usability() != Usability.UNUSABLE : isUsable(candidate));
+        Candidate currentSchema = newest(candidates, candidate -> candidate.usability() == Usability.USABLE);
+        SnapshotSlot slot = currentSchema == null ? slotWithOlderSnapshot(candidates) : currentSchema.slot();
+        long unusedSnapshotsUpTo = candidates.stream()
+                .filter(candidate -> startSnapshot == null || candidate.slot() != startSnapshot.slot())
+                .mapToLong(Candidate::sequenceNr)
+                .max()
+                .orElse(0);
+        return new RecoveryPlan(
+                startSnapshot,
+                slot,
+                currentSchema != null,
+                unusedSnapshotsUpTo,
+                candidates.stream().anyMatch(candidate -> candidate.slot() != slot),
+                candidates.stream()
+                        .map(Candidate::unreadField)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .orElse(null));
+    }
+
+    /** Returns the sequence number of the last event that need not be replayed. */
+    long replayAfterNr() {
+        return startSnapshot == null ? 0 : startSnapshot.sequenceNr();
+    }
+
+    boolean startsFromCurrentSchema() {
+        return startSnapshot != null && startSnapshot.usability() == Usability.USABLE;
+    }
+
+    private static boolean isUsable(Candidate candidate) {
+        return candidate.usability() == Usability.USABLE || candidate.usability() == Usability.USABLE_AFTER_UPCAST;
+    }
+
+    private static SnapshotSlot slotWithOlderSnapshot(List<Candidate> candidates) {
+        return newestSequenceNrIn(candidates, SnapshotSlot.FIRST) <= newestSequenceNrIn(candidates, SnapshotSlot.SECOND)
+                ? SnapshotSlot.FIRST
+                : SnapshotSlot.SECOND;
+    }
+
+    private static long newestSequenceNrIn(List<Candidate> candidates, SnapshotSlot slot) {
+        Candidate newest = newest(candidates, candidate -> candidate.slot() == slot);
+        // A partial snapshot is replaced first, because no release of this version can use it.
+        return newest == null || newest.isPartial() ? 0 : newest.sequenceNr();
+    }
+
+    private static @Nullable Candidate newest(List<Candidate> candidates, Predicate<Candidate> condition) {
+        return candidates.stream()
+                .filter(condition)
+                .max(Comparator.comparingLong(Candidate::sequenceNr))
+                .orElse(null);
+    }
+}

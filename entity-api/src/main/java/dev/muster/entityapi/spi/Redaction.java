@@ -1,0 +1,43 @@
+package dev.muster.entityapi.spi;
+
+import dev.muster.sharding.WorkflowStatus;
+import java.util.regex.Pattern;
+
+/**
+ * Keeps the exceptions that Muster's own replies quote from callers outside the application.
+ *
+ * <p>Those callers get the reason of a workflow only once it is undone. A status has only the text, so the workflow's
+ * owner marks every such reason that is not known to be written for the caller. One that names an exception's class needs
+ * no mark, which also covers the statuses that an earlier version of Muster has sent or stored.
+ */
+public final class Redaction {
+    /** Replaces the internal reason of an undone workflow. */
+    public static final String UNDONE = "The workflow did not complete, and has been undone.";
+
+    /** This is part of the protocol, and must never be reworded. */
+    private static final String MARK = "internal: ";
+
+    private static final Pattern EXCEPTION_CLASS = Pattern.compile("[a-z0-9]\\.[\\w$]*(Exception|Error)\\b");
+
+    private Redaction() {}
+
+    /** Returns a value of the same class that has only what outside callers may see. It does not look at nested values. */
+    public static Object redact(Object value) {
+        if (!(value instanceof WorkflowStatus status)) {
+            return value;
+        }
+        String reason = "";
+        if (status.phase() == WorkflowStatus.Phase.UNDONE) {
+            reason = isInternal(status.reason()) ? UNDONE : status.reason();
+        }
+        return new WorkflowStatus(status.phase(), status.step(), status.since(), reason);
+    }
+
+    public static String markInternal(String reason) {
+        return isInternal(reason) ? reason : MARK + reason;
+    }
+
+    private static boolean isInternal(String reason) {
+        return reason.startsWith(MARK) || EXCEPTION_CLASS.matcher(reason).find();
+    }
+}

@@ -1,7 +1,0 @@
-/** Reads what a compiled class refers to. */
-@Internal
-@NullMarked
-package dev.muster.sharding.classfile;
-
-import dev.muster.membership.marker.Internal;
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-package dev.muster.sharding.core.behavior;
-
-/** Gives an entity's code the features of its instance, which belong to a higher layer. */
-public interface FeatureSource {
-    /** Returns the feature of a class, and creates it if necessary. */
-    <F> F getOrCreateFeature(Class<F> type);
-}

@@ -1,7 +1,0 @@
-/** The entity feature that holds the requests whose replies are deferred. */
-@Internal
-@NullMarked
-package dev.muster.sharding.core.deferred;
-
-import dev.muster.membership.marker.Internal;
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/** What happens to the copies of a request that has an idempotency key or comes from an outbox. */
-@Internal
-@NullMarked
-package dev.muster.sharding.core.keyed;
-
-import dev.muster.membership.marker.Internal;
-import org.jspecify.annotations.NullMarked;

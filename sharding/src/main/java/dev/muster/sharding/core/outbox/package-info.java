@@ -1,7 +1,0 @@
-/** The entity feature that sends outbox messages, fires reminders, and lets an operator repair both. */
-@Internal
-@NullMarked
-package dev.muster.sharding.core.outbox;
-
-import dev.muster.membership.marker.Internal;
-import org.jspecify.annotations.NullMarked;

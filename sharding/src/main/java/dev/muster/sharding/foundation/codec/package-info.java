@@ -1,7 +1,0 @@
-/** Encodes the values of statically known types as CBOR and JSON. It depends on neither entities nor Pekko. */
-@Internal
-@NullMarked
-package dev.muster.sharding.foundation.codec;
-
-import dev.muster.membership.marker.Internal;
-import org.jspecify.annotations.NullMarked;

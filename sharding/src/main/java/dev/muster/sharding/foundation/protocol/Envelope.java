@@ -1,7 +1,0 @@
-package dev.muster.sharding.foundation.protocol;
-
-/**
- * Marker interface for the messages and stored records that the sharding serializer handles. The serialization binding
- * in {@code reference.conf} refers to it by name.
- */
-public interface Envelope {}

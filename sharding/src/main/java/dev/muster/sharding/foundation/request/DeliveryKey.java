@@ -1,4 +1,0 @@
-package dev.muster.sharding.foundation.request;
-
-/** A key that an entity uses to deduplicate a request, to look up an outbox message, or to answer a poll. */
-public sealed interface DeliveryKey permits IdempotencyKey, OutboxMessageKey, SettlementQueryKey, WatchKey {}

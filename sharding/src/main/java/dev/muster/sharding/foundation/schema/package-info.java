@@ -1,7 +1,0 @@
-/** Schemas of a release's messages and stored data, and the rules that decide whether another release can read them. */
-@Internal
-@NullMarked
-package dev.muster.sharding.foundation.schema;
-
-import dev.muster.membership.marker.Internal;
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-package dev.muster.sharding.spi;
-
-/** The content of a {@code WorkflowAction}, which only the {@link ActionFactory} creates. */
-public interface DeclaredAction {}
