@@ -30,7 +30,8 @@ public final class ContactSourceReader {
         }
     }
 
-    static ContactPointDiscovery createDiscovery(ContactSource source) {
+    /** Creates the discovery for any source except the store. */
+    public static ContactPointDiscovery createDiscovery(ContactSource source) {
         if (source instanceof ContactSource.Listed listed) {
             return ContactPointDiscovery.fixed(listed.contacts());
         } else if (source instanceof ContactSource.Dns dns) {

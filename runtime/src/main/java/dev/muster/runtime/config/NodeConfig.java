@@ -26,7 +26,6 @@ import dev.muster.runtime.join.Hello;
 import dev.muster.runtime.join.HelloSerializer;
 import dev.muster.runtime.join.JoinCheck;
 import dev.muster.runtime.join.RelayedWitness;
-import dev.muster.runtime.join.UpgradeGuard;
 import dev.muster.runtime.pekko.PekkoLog;
 import dev.muster.runtime.settings.ClusterTimings;
 import dev.muster.runtime.settings.NodeSettings;
@@ -107,7 +106,6 @@ public final class NodeConfig {
         roles.add(ReleaseRoles.protocolRole(protocolHash));
         roles.add(MessageRoles.limitRole(merged));
         roles.add(MessageRoles.CONTEXT_ROLE);
-        roles.add(UpgradeGuard.VERSION_ROLE);
         roles.addAll(replicationRoles(merged));
         required.put(ROLES, List.copyOf(roles));
         required.put(

@@ -24,9 +24,7 @@ final class ClockCheck {
 
     /** Records the clock of a node that has responded between two readings of this node's. */
     void onResponse(ContactPoint node, long sentMillis, long remoteMillis, long receivedMillis) {
-        if (remoteMillis != Hello.Response.NO_CLOCK) {
-            leads.put(node, Math.max(0, sentMillis - remoteMillis) + Math.min(0, receivedMillis - remoteMillis));
-        }
+        leads.put(node, Math.max(0, sentMillis - remoteMillis) + Math.min(0, receivedMillis - remoteMillis));
     }
 
     Optional<Risk> findRisk(Collection<NodeId> members) {

@@ -1,5 +1,6 @@
 package dev.muster.runtime.join;
 
+import dev.muster.sharding.bridge.startup.UpgradeLock;
 import dev.muster.membership.ClusterFormation;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
@@ -47,6 +48,9 @@ public final class ClusterJoiner {
 
     /** Shorter than the timeout of the shutdown phase. */
     private static final Duration UP_BEFORE_LEAVING_TIMEOUT = Duration.ofSeconds(3);
+
+    /** How long after an old node's response a current member's may still show that the upgrade is over. */
+    private static final Duration OLD_NODE_GRACE = Duration.ofSeconds(5);
 
     private final ActorSystem<?> system;
     private final NodeSettings settings;
@@ -103,6 +107,16 @@ public final class ClusterJoiner {
     }
 
     /**
+     * Blocks until no old node appears to run on the store. Takes no time if the store is locked already.
+     *
+     * @throws StartFailure if one does
+     */
+    public void requireFullStop(NodeId self, UpgradeLock lock) {
+        new UpgradeGuard(self, settings.clusterName(), lock, handshake, name -> NodeStore.open(system).witness(name))
+                .requireFullStop(formationSettings(settings, self.contactPoint()).source());
+    }
+
+    /**
      * Joins or forms a cluster, and blocks until this node is up or the deadline expires.
      *
      * @param self this node
@@ -121,11 +135,17 @@ public final class ClusterJoiner {
         formation.confirmed().thenRun(upAndConfirmed::countDown);
         CompletableFuture<String> dissolved = formation.dissolved().toCompletableFuture();
         CompletionStage<Void> pendingHandshakes = CompletableFuture.completedFuture(null);
+        long noOldNodeNanos = System.nanoTime();
         try {
             while (!upAndConfirmed.await(POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)) {
                 handshake.incompatibility().ifPresent(failure -> {
                     throw failure;
                 });
+                if (handshake.findOldNode().isEmpty()) {
+                    noOldNodeNanos = System.nanoTime();
+                } else if (System.nanoTime() - noOldNodeNanos >= OLD_NODE_GRACE.toNanos() || deadline.isExpired()) {
+                    UpgradeGuard.requireNoOldNode(handshake);
+                }
                 if (upOrAborted.isCompletedExceptionally()) {
                     throw new StartFailure("the join was aborted");
                 }
@@ -164,24 +184,17 @@ public final class ClusterJoiner {
                                 .map(ContactPoint::anyRun)
                                 .toList()));
             }
-            requireNoOldMember();
-            UpgradeGuard.start((ExtendedActorSystem) system.classicSystem());
+            UpgradeGuard.requireNoOldNode(handshake);
+            handshake.incompatibility().ifPresent(failure -> {
+                throw failure;
+            });
+            handshake.onJoined();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartFailure("the start was interrupted while the node waited to be up", e);
         } finally {
             isFinished = true;
         }
-    }
-
-    /** Covers the members that this node did not know of before it joined. */
-    private void requireNoOldMember() {
-        forAll(UpgradeGuard.findMembersToCheck(system.classicSystem()), handshake::checkVersion)
-                .toCompletableFuture()
-                .join();
-        handshake.incompatibility().ifPresent(failure -> {
-            throw failure;
-        });
     }
 
     /** Returns the id of the cluster that this node has joined, or 0 before that. */
@@ -254,9 +267,7 @@ public final class ClusterJoiner {
         if (isFinished) { // This member has met an older cluster.
             return forAll(members, handshake::checkJoinable);
         }
-        // In this order, because the version of a stranger does not matter.
         return awaitResponses(members)
-                .thenCompose(unused -> forAll(members, handshake::checkVersion))
                 .thenRun(() -> {
                     handshake.checkClock(members);
                     requireCompatible(members);

@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * partition survives. Pekko's join check enforces that, but does not report the differing key to the joining node, so
  * the handshake compares these values first.
  *
- * @param values the values by key; empty if the node runs an earlier release that does not send them
+ * @param values the values by key
  */
 public record DowningSettingValues(SortedMap<String, String> values) {
     public DowningSettingValues {

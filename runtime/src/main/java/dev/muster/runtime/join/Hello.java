@@ -11,8 +11,11 @@ import org.apache.pekko.actor.DeadLetterSuppression;
  * retried in both cases, so these messages are not logged as dead letters.
  */
 public sealed interface Hello extends DeadLetterSuppression {
-    /** Increases with each release, even if the frames do not change, so that {@link UpgradeGuard} can compare it. */
-    int VERSION = 5;
+    /**
+     * The first version with extensions, through which the frames grow from now on. A lower version marks an <i>old</i>
+     * node, which runs bd94942b2 or an earlier release.
+     */
+    int VERSION = 6;
 
     /** Precedes the protocol hash of a node that hosts no entities. */
     String CALL_ONLY_PREFIX = "calls-";
@@ -23,7 +26,11 @@ public sealed interface Hello extends DeadLetterSuppression {
      * @param marker the marker that the sender has written to its journal; empty unless the journal is a file, which
      *     could have been copied
      */
-    record Request(int version, String marker) implements Hello {}
+    record Request(int version, String marker) implements Hello {
+        boolean isOfOldNode() {
+            return version < VERSION;
+        }
+    }
 
     /**
      * Describes the responding node.
@@ -35,7 +42,8 @@ public sealed interface Hello extends DeadLetterSuppression {
      * @param version its version of this handshake
      * @param markerStatus whether it found the request's marker in its own journal
      * @param settings its values of the downing settings that must be identical on all members
-     * @param clockMillis its wall clock when it responded, or {@link #NO_CLOCK}
+     * @param clockMillis its wall clock when it responded
+     * @param hasJoined whether it has finished joining its cluster
      */
     record Response(
             String clusterName,
@@ -45,11 +53,9 @@ public sealed interface Hello extends DeadLetterSuppression {
             int version,
             MarkerStatus markerStatus,
             DowningSettingValues settings,
-            long clockMillis)
+            long clockMillis,
+            boolean hasJoined)
             implements Hello {
-        /** A node of 439c92586 does not send its clock. */
-        static final long NO_CLOCK = 0;
-
         /** Creates a response that has not been sent yet. */
         public Response(
                 String clusterName,
@@ -59,18 +65,22 @@ public sealed interface Hello extends DeadLetterSuppression {
                 int version,
                 MarkerStatus markerStatus,
                 DowningSettingValues settings) {
-            this(clusterName, protocolSummary, shards, journalIdentity, version, markerStatus, settings, NO_CLOCK);
+            this(clusterName, protocolSummary, shards, journalIdentity, version, markerStatus, settings, 0, false);
         }
 
-        Response withClock(long millis) {
+        boolean isOfOldNode() {
+            return version < VERSION;
+        }
+
+        Response withState(long nowMillis, boolean hasJoinedNow) {
             return new Response(
-                    clusterName, protocolSummary, shards, journalIdentity, version, markerStatus, settings, millis);
+                    clusterName, protocolSummary, shards, journalIdentity, version, markerStatus, settings, nowMillis, hasJoinedNow);
         }
 
         /** Returns a copy with the result of looking up a request's marker. */
         Response withMarkerStatus(MarkerStatus status) {
             return new Response(
-                    clusterName, protocolSummary, shards, journalIdentity, version, status, settings, clockMillis);
+                    clusterName, protocolSummary, shards, journalIdentity, version, status, settings, clockMillis, hasJoined);
         }
     }
 
@@ -89,8 +99,8 @@ public sealed interface Hello extends DeadLetterSuppression {
     }
 
     /**
-     * Stands in for a response that could not be decoded, probably because its sender uses another version of the
-     * handshake.
+     * Stands in for a response that could not be decoded, for example because it has a required extension of a later
+     * release.
      */
     record Unreadable(String reason) implements Hello {}
 

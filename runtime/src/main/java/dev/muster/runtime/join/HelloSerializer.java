@@ -1,5 +1,6 @@
 package dev.muster.runtime.join;
 
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -12,9 +13,8 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.SerializerWithStringManifest;
 
 /**
- * The Pekko serializer for {@link Hello} messages. The two nodes may run different versions, so new fields are only
- * ever appended, and a reader ignores any bytes after the fields that it supports. The shorter frames of old releases are
- * read too, so that their nodes can be refused with the reason.
+ * The Pekko serializer for {@link Hello} messages. Each frame ends with {@link Extensions}, of which this release knows
+ * none. The frames of all versions begin alike, so that old and current nodes can identify and refuse each other.
  */
 public final class HelloSerializer extends SerializerWithStringManifest {
     public static final int IDENTIFIER = 47_110;
@@ -23,9 +23,6 @@ public final class HelloSerializer extends SerializerWithStringManifest {
     private static final String RESPONSE_MANIFEST = "a";
     /** Frames of any version are accepted, because every version starts with the fields that this one reads. */
     private static final int MAX_FRAME_VERSION = 255;
-
-    /** Without this value, 439c92586 refuses a node that has another protocol table. */
-    private static final int MIXED_RELEASES_FLAG = 1;
 
     private static final int MAX_SHARDS = 1 << 20;
     private static final int MAX_TEXT_BYTES = 1_024;
@@ -80,7 +77,9 @@ public final class HelloSerializer extends SerializerWithStringManifest {
     }
 
     private static byte[] write(Hello.Request request) {
-        return new FrameWriter(request.version()).writeString(request.marker()).toBytes();
+        FrameWriter frame = new FrameWriter(request.version()).writeString(request.marker());
+        Extensions.NONE.write(frame);
+        return frame.toBytes();
     }
 
     private static byte[] write(Hello.Response response) {
@@ -94,21 +93,24 @@ public final class HelloSerializer extends SerializerWithStringManifest {
                 .writeString(ProtocolExcerpt.truncate(response.journalIdentity().id(), MAX_TEXT_BYTES))
                 .writeString(ProtocolExcerpt.truncate(response.journalIdentity().location(), MAX_TEXT_BYTES))
                 .writeVarint(MARKER_STATUSES.indexOf(response.markerStatus()))
-                .writeVarint(MIXED_RELEASES_FLAG)
+                .writeVarint(response.hasJoined() ? 1 : 0)
                 .writeVarint(response.settings().values().size());
         response.settings()
                 .values()
                 .forEach((key, value) ->
                         frame.writeString(key).writeString(ProtocolExcerpt.truncate(value, MAX_TEXT_BYTES)));
-        if (response.clockMillis() != Hello.Response.NO_CLOCK) {
-            frame.writeZigzag(response.clockMillis());
-        }
+        Extensions.NONE.write(frame.writeZigzag(response.clockMillis()));
         return frame.toBytes();
     }
 
     private static Hello.Request readRequest(byte[] bytes) {
         FrameReader frame = new FrameReader(bytes, MAX_FRAME_VERSION);
-        return new Hello.Request(frame.version(), frame.remaining() == 0 ? "" : frame.readString(MAX_TEXT_BYTES));
+        if (frame.version() < Hello.VERSION) {
+            return new Hello.Request(frame.version(), "");
+        }
+        String marker = frame.readString(MAX_TEXT_BYTES);
+        Extensions.read(frame, 0);
+        return new Hello.Request(frame.version(), marker);
     }
 
     private static Hello.Response readResponse(byte[] bytes) {
@@ -124,25 +126,25 @@ public final class HelloSerializer extends SerializerWithStringManifest {
         boolean isComplete = frame.readVarint() == 1;
         Hello.JournalIdentity journalIdentity =
                 new Hello.JournalIdentity(frame.readString(MAX_TEXT_BYTES), frame.readString(MAX_TEXT_BYTES));
-        Hello.MarkerStatus markerStatus = readMarkerStatus(frame);
-        if (frame.remaining() > 0) {
-            frame.readVarint(); // MIXED_RELEASES_FLAG
-        }
         Hello.ProtocolSummary protocolSummary = new Hello.ProtocolSummary(protocolHash, lines, isComplete);
+        if (frame.version() < Hello.VERSION) {
+            // The response of the first release ends before the marker status.
+            Hello.MarkerStatus markerStatus = frame.remaining() == 0 ? Hello.MarkerStatus.NONE : readMarkerStatus(frame);
+            return new Hello.Response(
+                    clusterName, protocolSummary, shards, journalIdentity, frame.version(), markerStatus, new DowningSettingValues(new TreeMap<>()));
+        }
+        Hello.MarkerStatus markerStatus = readMarkerStatus(frame);
+        boolean hasJoined = frame.readVarint() == 1;
+        DowningSettingValues settings = readSettings(frame);
+        long clockMillis = frame.readZigzag();
+        Extensions.read(frame, 0);
         return new Hello.Response(
-                clusterName,
-                protocolSummary,
-                shards,
-                journalIdentity,
-                frame.version(),
-                markerStatus,
-                readSettings(frame),
-                frame.remaining() == 0 ? Hello.Response.NO_CLOCK : frame.readZigzag());
+                clusterName, protocolSummary, shards, journalIdentity, frame.version(), markerStatus, settings, clockMillis, hasJoined);
     }
 
     private static DowningSettingValues readSettings(FrameReader frame) {
         SortedMap<String, String> values = new TreeMap<>();
-        int count = frame.remaining() == 0 ? 0 : frame.readCount(MAX_SETTINGS, 2);
+        int count = frame.readCount(MAX_SETTINGS, 2);
         for (int i = 0; i < count; i++) {
             values.put(frame.readString(MAX_TEXT_BYTES), frame.readString(MAX_TEXT_BYTES));
         }
@@ -151,9 +153,6 @@ public final class HelloSerializer extends SerializerWithStringManifest {
 
     /** An unknown status from a later release is read as {@code UNCLEAR}, which causes a retry. */
     private static Hello.MarkerStatus readMarkerStatus(FrameReader frame) {
-        if (frame.remaining() == 0) {
-            return Hello.MarkerStatus.NONE;
-        }
         long number = frame.readVarint();
         return number >= 0 && number < MARKER_STATUSES.size()
                 ? MARKER_STATUSES.get((int) number)

@@ -50,7 +50,7 @@ public final class JoinCheck extends JoinConfigCompatChecker {
                 ? ProtocolConflicts.findBetween(
                         CompressedLines.decompress(actual.getString(LINES_KEY)),
                         CompressedLines.decompress(toCheck.getString(LINES_KEY)))
-                : List.of(UpgradeGuard.describeTooOld("the other node"));
+                : List.of(UpgradeGuard.describeOldNode("the other node"));
         return contradictions.isEmpty()
                 ? settings
                 : new Invalid(CollectionConverters.asScala(contradictions).toList());

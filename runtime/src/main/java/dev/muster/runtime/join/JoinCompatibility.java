@@ -56,8 +56,8 @@ final class JoinCompatibility {
     }
 
     private static Optional<String> findConflict(String seed, Hello.Response local, Hello.Response remote) {
-        if (UpgradeGuard.isTooOld(remote.version())) {
-            return Optional.of(UpgradeGuard.describeTooOld("member " + seed));
+        if (remote.isOfOldNode()) {
+            return Optional.of(UpgradeGuard.describeOldNode("the node " + seed));
         }
         Optional<String> protocolConflict =
                 findProtocolConflict(seed, local.protocolSummary(), remote.protocolSummary());

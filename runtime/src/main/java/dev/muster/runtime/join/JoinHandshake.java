@@ -43,9 +43,6 @@ final class JoinHandshake {
     /** Long, because the other node looks up the marker in its store, which may be far away or busy. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
-    /** How long a join waits for the versions of members that have not responded. */
-    private static final Duration VERSION_TIMEOUT = Duration.ofSeconds(5);
-
     private final ActorSystem system;
     private final Hello.Response localResponse;
     private final SharedJournalVerifier journalVerifier;
@@ -59,6 +56,8 @@ final class JoinHandshake {
     private final Set<NodeId> hostsWithoutStore = new ConcurrentSkipListSet<>();
     private final CompletableFuture<StartFailure> incompatibility = new CompletableFuture<>();
     private volatile boolean hasSeenOtherRelease;
+    private volatile boolean hasSeenJoinedNode;
+    private volatile boolean hasJoined;
 
     /** Starts the actor that replies to other nodes' requests with {@code localResponse}. */
     JoinHandshake(ActorSystem system, Hello.Response localResponse, SharedJournalVerifier journalVerifier) {
@@ -76,17 +75,13 @@ final class JoinHandshake {
      *     A response that arrives later still counts.
      */
     CompletionStage<Void> sendHello(NodeId contact) {
-        return sendHello(contact, RESEND_INTERVAL);
-    }
-
-    private CompletionStage<Void> sendHello(NodeId contact, Duration maxWait) {
-        if (responded.contains(contact) || strangers.containsKey(contact)) {
+        if (responded.contains(contact) || oldNodes.contains(contact) || strangers.containsKey(contact)) {
             return CompletableFuture.completedFuture(null);
         }
         long sentMillis = System.currentTimeMillis();
         CompletableFuture<@Nullable Void> answered = requestHello(contact)
                 .<Void>handle((response, failure) -> {
-                    if (response instanceof Hello.Response remote) {
+                    if (response instanceof Hello.Response remote && !remote.isOfOldNode()) {
                         clocks.onResponse(
                                 contact.contactPoint(), sentMillis, remote.clockMillis(), System.currentTimeMillis());
                     }
@@ -95,21 +90,21 @@ final class JoinHandshake {
                 })
                 .toCompletableFuture()
                 .copy();
-        return NodeThreads.of(system).completeOnTimeout(answered, null, maxWait);
+        return NodeThreads.of(system).completeOnTimeout(answered, null, RESEND_INTERVAL);
     }
 
     /**
-     * Checks that a member is not too old to be joined.
-     *
-     * @return a stage that always completes normally
+     * Returns an old node of this cluster that has responded. Returns none once a current node that has joined has
+     * responded too, because the old one is then starting by mistake, and is about to be refused.
      */
-    CompletionStage<Void> checkVersion(NodeId member) {
-        return sendHello(member, VERSION_TIMEOUT).thenRun(() -> {
-            if (oldNodes.contains(member)) {
-                incompatibility.complete(
-                        new StartFailure(UpgradeGuard.describeTooOld("member " + member.contactPoint())));
-            }
-        });
+    Optional<ContactPoint> findOldNode() {
+        return hasSeenJoinedNode
+                ? Optional.empty()
+                : oldNodes.stream().findFirst().map(NodeId::contactPoint);
+    }
+
+    void onJoined() {
+        hasJoined = true;
     }
 
     /** Records an incompatibility if this node's clock is far from those of the members that have responded. */
@@ -139,11 +134,8 @@ final class JoinHandshake {
     }
 
     private CompletionStage<Object> requestHello(NodeId contact) {
-        return Patterns.ask(selectHelloActor(system, addressOf(contact)), request, RESPONSE_TIMEOUT);
-    }
-
-    static ActorSelection selectHelloActor(ActorSystem system, Address node) {
-        return system.actorSelection(node + "/system/" + HelloActor.NAME);
+        ActorSelection target = system.actorSelection(addressOf(contact) + "/system/" + HelloActor.NAME);
+        return Patterns.ask(target, request, RESPONSE_TIMEOUT);
     }
 
     private Address addressOf(NodeId contact) {
@@ -163,15 +155,16 @@ final class JoinHandshake {
                 strangers.put(contact, otherCluster.get());
                 return;
             }
+            if (remote.isOfOldNode()) {
+                oldNodes.add(contact);
+                return;
+            }
+            if (remote.hasJoined()) {
+                hasSeenJoinedNode = true;
+            }
             if (remote.journalIdentity().id().isEmpty()
                     && !remote.protocolSummary().isOfCallOnlyNode()) {
                 hostsWithoutStore.add(contact);
-            }
-            if (UpgradeGuard.isTooOld(remote.version())) {
-                // It fails the start only if it turns out to be a member. It may be starting, and about to be refused.
-                oldNodes.add(contact);
-                responded.add(contact);
-                return;
             }
             if (!remote.protocolSummary()
                     .hash()
@@ -255,8 +248,8 @@ final class JoinHandshake {
 
         private void onRequest(Hello.Request received) {
             ActorRef requester = getSender();
-            if (UpgradeGuard.isTooOld(received.version())) {
-                refuse(requester);
+            if (received.isOfOldNode()) {
+                refuse(requester, received);
                 return;
             }
             lookups.values().removeIf(CompletableFuture::isDone);
@@ -264,15 +257,15 @@ final class JoinHandshake {
                             received.marker(),
                             marker -> journalVerifier.findMarker(marker).toCompletableFuture())
                     .thenAccept(status -> requester.tell(
-                            localResponse.withMarkerStatus(status).withClock(System.currentTimeMillis()),
+                            localResponse.withMarkerStatus(status).withState(System.currentTimeMillis(), hasJoined),
                             ActorRef.noSender()));
         }
 
         /** A node that has not joined stays silent, because the requester may belong to an old cluster. */
-        private void refuse(ActorRef requester) {
-            if (Cluster.get(system).state().members().nonEmpty()) {
+        private void refuse(ActorRef requester, Hello.Request received) {
+            if (hasJoined) {
                 UpgradeGuard.logRefusal(requester.path().address());
-                requester.tell(UpgradeGuard.toRefusal(localResponse), ActorRef.noSender());
+                requester.tell(UpgradeGuard.toRefusal(localResponse, received.version()), ActorRef.noSender());
             }
         }
     }

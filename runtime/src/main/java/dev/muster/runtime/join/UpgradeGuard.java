@@ -1,152 +1,209 @@
 package dev.muster.runtime.join;
 
+import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.formation.ContactSource;
+import dev.muster.membership.formation.ContactSourceReader;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.membership.swim.MembershipView;
+import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.RecordChallenge;
+import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.Witness;
+import dev.muster.runtime.StartFailure;
+import dev.muster.sharding.bridge.startup.UpgradeLock;
+import java.io.IOException;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.StreamSupport;
-import org.apache.pekko.actor.AbstractActor;
-import org.apache.pekko.actor.ActorSelection;
-import org.apache.pekko.actor.ActorSystem;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.actor.NoSerializationVerificationNeeded;
-import org.apache.pekko.actor.Props;
-import org.apache.pekko.cluster.Cluster;
-import org.apache.pekko.cluster.ClusterEvent;
-import org.apache.pekko.cluster.Member;
-import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.cluster.UniqueAddress;
-import org.apache.pekko.pattern.Patterns;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps this node and nodes that are older than the previous release of Muster out of one cluster.
+ * Enforces the full stop between <i>old</i> nodes, which run bd94942b2 or an earlier release, and current ones.
  *
- * <p>Before a join, the {@link JoinHandshake} compares the versions of {@link Hello}, on either side. That misses an old
- * node that joins through a member of the previous release, which admits it. This actor therefore asks each member for its
- * version once the member is up, and makes an old one leave. Members with the {@link #VERSION_ROLE} need not be asked.
+ * <p>Nodes that reach each other are refused by the {@link JoinHandshake}. A store is protected in two steps: this class
+ * verifies that no old cluster runs on it, and the node then sets the {@link UpgradeLock}. An old cluster shows that it
+ * runs by answering a {@link RecordChallenge}, which needs no connection between the nodes. Until the lock is set, a
+ * cluster record must be written only in the form that old nodes read. The methods block. Not thread safe.
  */
-public final class UpgradeGuard extends AbstractActor {
-    /** Advertises this node's version of {@link Hello}. The previous release has no such role. */
-    public static final String VERSION_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "version:" + Hello.VERSION;
-
-    static final String NAME = "muster-upgrade-guard";
-
+final class UpgradeGuard {
     private static final Logger LOG = OneLineLogger.of(UpgradeGuard.class);
-    private static final String PREVIOUS_RELEASE = "439c92586";
-    private static final int PREVIOUS_HELLO_VERSION = 4;
-    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration STORE_TIMEOUT = RecordChallenge.MIN_WAIT.multipliedBy(4);
 
-    private final Cluster cluster = Cluster.get(getContext().getSystem());
+    /** Old nodes from this version of {@link Hello} on ignore a seed with another cluster name, instead of failing. */
+    private static final int FIRST_VERSION_WITH_STRANGERS = 2;
 
-    /** The members that are up and have not reported their version yet. */
-    private final Set<UniqueAddress> unchecked = new HashSet<>();
+    private final NodeId self;
+    private final String clusterName;
+    private final UpgradeLock lock;
+    private final JoinHandshake handshake;
+    private final Function<String, Witness> openWitness;
 
-    /** The response is null after a timeout. */
-    private record Answer(UniqueAddress member, @Nullable Object response)
-            implements NoSerializationVerificationNeeded {}
-
-    private UpgradeGuard() {}
-
-    /** Makes old members leave from now on. */
-    static void start(ExtendedActorSystem system) {
-        system.systemActorOf(Props.create(UpgradeGuard.class, UpgradeGuard::new), NAME);
+    /** @param openWitness opens the record of the cluster with a given name */
+    UpgradeGuard(
+            NodeId self,
+            String clusterName,
+            UpgradeLock lock,
+            JoinHandshake handshake,
+            Function<String, Witness> openWitness) {
+        this.self = self;
+        this.clusterName = clusterName;
+        this.lock = lock;
+        this.handshake = handshake;
+        this.openWitness = openWitness;
     }
 
-    /** Returns the members that a starting node must ask for their version. */
-    static List<NodeId> findMembersToCheck(ActorSystem system) {
-        return StreamSupport.stream(Cluster.get(system).state().getMembers().spliterator(), false)
-                .filter(UpgradeGuard::needsCheck)
-                .map(member -> MembershipView.toNodeId(member.uniqueAddress()))
-                .toList();
+    static String describeOldNode(String subject) {
+        return subject + " runs the release bd94942b2 of Muster or an earlier one, and the upgrade to this release is a"
+                + " full stop; stop all old nodes, also those of other clusters on the same store, and then start the"
+                + " new ones";
     }
 
-    /** An old node that is still joining or already leaving has to give way, so it does not fail a start. */
-    private static boolean needsCheck(Member member) {
-        return member.status().equals(MemberStatus.up()) && !member.hasRole(VERSION_ROLE);
+    static void requireNoOldNode(JoinHandshake handshake) {
+        handshake.findOldNode().ifPresent(node -> {
+            throw new StartFailure(describeOldNode("the node " + node));
+        });
     }
 
-    /** Returns whether a node that sends this version of the {@link Hello} handshake is too old. */
-    static boolean isTooOld(int helloVersion) {
-        return helloVersion < PREVIOUS_HELLO_VERSION;
-    }
-
-    static String describeTooOld(String node) {
-        return node + " runs a version of Muster that is too old for a rolling upgrade to this one; either stop all"
-                + " old nodes before you start this version, or first upgrade them to the release " + PREVIOUS_RELEASE;
-    }
-
-    /** Returns a response at which an old node stops. It prints the cluster name, which therefore carries the reason. */
-    static Hello.Response toRefusal(Hello.Response response) {
+    /** Returns a response at which an old node stops. The value that it then prints as differing carries the reason. */
+    static Hello.Response toRefusal(Hello.Response local, int oldVersion) {
+        String reason = "(unknown, because the seed runs a newer Muster and refuses this version; upgrade this node)";
         return new Hello.Response(
-                response.clusterName() + " (which runs a newer Muster and refuses this version; upgrade this node)",
-                response.protocolSummary(),
-                response.shards(),
-                response.journalIdentity(),
-                response.version(),
-                response.markerStatus(),
-                response.settings());
+                oldVersion < FIRST_VERSION_WITH_STRANGERS ? reason : local.clusterName(),
+                local.protocolSummary(),
+                local.shards(),
+                local.journalIdentity(),
+                local.version(),
+                local.markerStatus(),
+                new DowningSettingValues(new TreeMap<>(Map.of("muster.downing.strategy", reason))),
+                System.currentTimeMillis(),
+                true);
     }
 
     static void logRefusal(Address node) {
         LOG.warn(
-                "Refusing the node [{}], because its version of Muster is too old to serve beside this one."
-                        + " Start it with this version or with the release {}.",
-                node.getHost().orElse("") + ":" + node.getPort().orElse(0),
-                PREVIOUS_RELEASE);
+                "Refusing the node [{}], because it runs the release bd94942b2 of Muster or an earlier one. The upgrade"
+                        + " from there is a full stop, so start that node with this release.",
+                node.getHost().orElse("") + ":" + node.getPort().orElse(0));
     }
 
-    @Override
-    public void preStart() {
-        cluster.subscribe(getSelf(), ClusterEvent.initialStateAsEvents(), ClusterEvent.MemberEvent.class);
-    }
-
-    @Override
-    public Receive createReceive() {
-        return receiveBuilder()
-                .match(ClusterEvent.MemberEvent.class, event -> onStatusChanged(event.member()))
-                .match(Answer.class, this::onAnswer)
-                .build();
-    }
-
-    private void onStatusChanged(Member member) {
-        if (!needsCheck(member)) {
-            unchecked.remove(member.uniqueAddress());
-        } else if (unchecked.add(member.uniqueAddress())) {
-            requestVersion(member.uniqueAddress());
+    /** Fails the start if an old cluster runs on the store. */
+    void requireFullStop(ContactSource source) {
+        try {
+            Optional<UpgradeLock.OldStore> store = lock.findOldStore(clusterName);
+            if (store.isEmpty()) {
+                return;
+            }
+            for (String name : store.get().clusterNames()) {
+                Optional<ClusterRecord> record = awaitEndOfCluster(name);
+                if (record.isEmpty()) {
+                    return;
+                }
+                boolean showsStop = record.get().revision() > 0
+                        && record.get().voters().isEmpty()
+                        && !store.get().isRecordUnused();
+                if (name.equals(clusterName) && !showsStop) {
+                    askForVersions(record.get(), source);
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StartFailure("the start was interrupted while the node checked for old nodes", e);
         }
-    }
-
-    private void requestVersion(UniqueAddress member) {
-        ActorSelection target = JoinHandshake.selectHelloActor(getContext().getSystem(), member.address());
-        Patterns.pipe(
-                        Patterns.ask(target, new Hello.Request(Hello.VERSION, ""), RESPONSE_TIMEOUT)
-                                .handle((response, timeout) -> new Answer(member, response)),
-                        getContext().getDispatcher())
-                .to(getSelf());
     }
 
     /**
-     * An old member leaves instead of being downed, because it may hold a lease already. It must be up first: if it starts
-     * to leave while the leader moves it to up, the shard coordinator keeps waiting for it after it has gone.
+     * Challenges a cluster until its record has no voters. A cluster that does not answer is removed from the record, so
+     * that members that were only paused stop when they resume.
+     *
+     * @return the record, which has voters only if their release cannot answer; empty if another node has locked the store
      */
-    private void onAnswer(Answer answer) {
-        if (!unchecked.contains(answer.member())) {
-            return;
+    private Optional<ClusterRecord> awaitEndOfCluster(String name) throws InterruptedException {
+        Witness witness = openWitness.apply(name);
+        RecordChallenge challenge = new RecordChallenge(self, Duration.ZERO);
+        long deadlineNanos = System.nanoTime() + STORE_TIMEOUT.toNanos();
+        Optional<ClusterRecord> write = Optional.empty();
+        boolean hasLogged = false;
+        while (System.nanoTime() - deadlineNanos < 0) {
+            Optional<ClusterRecord> found = await(write.map(witness::replace).orElseGet(witness::read));
+            // In this order, because a record that was read before the store was locked is that of an old cluster.
+            if (lock.findOldStore(clusterName).isEmpty()) {
+                return Optional.empty();
+            } else if (found.isEmpty()) {
+                challenge.restart();
+                write = Optional.empty();
+            } else if (!RecordMarks.isAnswering(found.get())) {
+                return found;
+            } else {
+                if (!hasLogged) {
+                    hasLogged = true;
+                    LOG.info(
+                            "Waiting up to {} s for a sign that the cluster [{}] still runs an older Muster on this store",
+                            RecordChallenge.MIN_WAIT.toSeconds(),
+                            name);
+                }
+                write = nextWrite(name, challenge, found.get());
+            }
+            Thread.sleep(POLL_INTERVAL.toMillis());
         }
-        if (answer.response() == null) {
-            requestVersion(answer.member());
-            return;
+        throw new StartFailure("timed out after " + STORE_TIMEOUT.toSeconds() + " s checking whether the cluster [" + name
+                + "] still runs an older Muster; check that the store is reachable");
+    }
+
+    private static Optional<ClusterRecord> nextWrite(String name, RecordChallenge challenge, ClusterRecord record) {
+        challenge.onRecord(System.nanoTime(), record);
+        if (challenge.wasAnswered()) {
+            throw new StartFailure(describeOldNode("the cluster [" + name + "] at "
+                    + record.voters().stream().map(NodeId::address).collect(Collectors.joining(", "))));
         }
-        unchecked.remove(answer.member());
-        if (answer.response() instanceof Hello.Response response && isTooOld(response.version())) {
-            logRefusal(answer.member().address());
-            cluster.leave(answer.member().address());
+        return challenge.hasSucceeded()
+                ? Optional.of(record.next(0, new TreeSet<>(), List.copyOf(record.voters())))
+                : challenge.nextWrite(System.nanoTime());
+    }
+
+    /** Returns empty if the store has failed. */
+    private static Optional<ClusterRecord> await(CompletionStage<ClusterRecord> request) throws InterruptedException {
+        try {
+            return Optional.of(request.toCompletableFuture().get(STORE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS));
+        } catch (ExecutionException | TimeoutException failure) {
+            LOG.debug("Failed to access a cluster record; retrying", failure);
+            return Optional.empty();
+        }
+    }
+
+    /** Finds the members of a cluster that answers no challenge, if they are reachable. */
+    private void askForVersions(ClusterRecord record, ContactSource source) throws InterruptedException {
+        SortedSet<ContactPoint> others = new TreeSet<>();
+        record.voters().forEach(voter -> others.add(voter.contactPoint()));
+        try {
+            if (!(source instanceof ContactSource.Store)) {
+                others.addAll(ContactSourceReader.createDiscovery(source).lookup().contacts());
+            }
+        } catch (IOException unavailable) {
+            LOG.debug("Failed to look up the contact points; formation reports that", unavailable);
+        }
+        others.remove(self.contactPoint());
+        long deadlineNanos = System.nanoTime() + HANDSHAKE_TIMEOUT.toNanos();
+        while (!others.isEmpty() && System.nanoTime() - deadlineNanos < 0) {
+            CompletableFuture.allOf(others.stream()
+                            .map(other -> handshake.sendHello(other.anyRun()).toCompletableFuture())
+                            .toArray(CompletableFuture[]::new))
+                    .join();
+            requireNoOldNode(handshake);
+            Thread.sleep(POLL_INTERVAL.toMillis());
         }
     }
 }

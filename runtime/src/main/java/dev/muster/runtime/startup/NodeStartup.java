@@ -1,5 +1,6 @@
 package dev.muster.runtime.startup;
 
+import dev.muster.sharding.bridge.startup.UpgradeLock;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.crdt.CrdtSettings;
@@ -489,11 +490,18 @@ public final class NodeStartup {
                 system.classicSystem(), otherMembers, () -> StoreReaders.openView(system), checks::deletesEvents);
         Subscription subscription = membership.subscribeInline(listener);
         try {
+            UpgradeLock lock = new UpgradeLock(system.classicSystem(), () -> StoreReaders.openView(system));
+            if (plan.needsJournal()) {
+                joiner.requireFullStop(self, lock);
+            }
             ReleaseContract stored = awaitContract(releaseManager.readContract());
             admission.requireReadableStore(stored);
             if (plan.needsJournal()) {
                 checks.checkBeforeJoin(stored);
+                // Again, because an old node may have started while the checks searched the store.
+                joiner.requireFullStop(self, lock);
                 checks.requireNoOtherHost(otherClusters);
+                lock.lock();
             }
             awaitContract(releaseManager.joinContract(admission.risksOf(stored)));
             joiner.join(self, lostWrites.guard(selfUp), deadline);

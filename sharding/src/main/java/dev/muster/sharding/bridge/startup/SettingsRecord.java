@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 record SettingsRecord(SortedMap<String, String> values) {
     static final SettingsRecord EMPTY = new SettingsRecord(Collections.emptySortedMap());
 
+    private static final String CLUSTER_SCOPE_PREFIX = "muster:cluster:";
     private static final String CLUSTER_RECORD = "cluster-record";
     private static final String UNUSED = "unused";
 
@@ -72,9 +73,22 @@ record SettingsRecord(SortedMap<String, String> values) {
         return get(scopeOfCluster(clusterName), CLUSTER_RECORD).equals(Optional.of(UNUSED));
     }
 
+    /** Returns the names of the clusters that have stored a value of their own, or that host a type. */
+    SortedSet<String> clusterNames() {
+        SortedSet<String> names = new TreeSet<>();
+        values.forEach((name, value) -> {
+            if (name.startsWith(CLUSTER_SCOPE_PREFIX)) {
+                names.add(name.substring(CLUSTER_SCOPE_PREFIX.length(), name.lastIndexOf(' ')));
+            } else if (name.endsWith(" " + StoreChecks.HOSTED_BY) && !value.isEmpty()) {
+                names.add(value);
+            }
+        });
+        return names;
+    }
+
     /** The name of an entity type never contains a colon. */
     static String scopeOfCluster(String clusterName) {
-        return "muster:cluster:" + clusterName;
+        return CLUSTER_SCOPE_PREFIX + clusterName;
     }
 
     String toText() {

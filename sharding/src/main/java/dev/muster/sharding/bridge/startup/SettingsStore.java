@@ -4,6 +4,7 @@ import dev.muster.entities.journal.SystemStore;
 import dev.muster.entities.storage.StoredState;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
+import java.util.Optional;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.Store;
 import java.nio.charset.StandardCharsets;
@@ -19,12 +20,11 @@ import org.apache.pekko.actor.ActorSystem;
 
 /**
  * Keeps the {@link SettingsRecord} in the durable state store, under a persistence id that no entity can have. It is
- * separate from the release contract, because older versions of Muster drop unknown lines when they rewrite the
- * contract. All methods block.
+ * stored as a string. Releases up to bd94942b2 stored a {@link StoredState}, and fail at anything else, so each write
+ * also sets the {@link UpgradeLock}. All methods block.
  */
 final class SettingsStore {
     private static final String PERSISTENCE_ID = "muster settings|";
-    private static final String WIRE_NAME = "settings";
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int MAX_BACKOFF_MILLIS = 200;
 
@@ -38,8 +38,23 @@ final class SettingsStore {
 
     /** Reads the record without taking its write fence. */
     SettingsRecord read() {
-        return withRetries(() ->
-                scanner.readState(PERSISTENCE_ID).map(SettingsStore::decode).orElse(SettingsRecord.EMPTY));
+        return readValue().map(SettingsStore::decode).orElse(SettingsRecord.EMPTY);
+    }
+
+    /** Returns the record if it still has the form that releases up to bd94942b2 can read. */
+    Optional<SettingsRecord> readOldForm() {
+        return readValue().filter(StoredState.class::isInstance).map(SettingsStore::decode);
+    }
+
+    /** Stores the record in the current form, unless it has that form. */
+    void requireCurrentForm() {
+        withRetries(() -> readValue()
+                .filter(String.class::isInstance)
+                .orElseGet(() -> readAndReplace(UnaryOperator.identity())));
+    }
+
+    private Optional<Object> readValue() {
+        return withRetries(() -> scanner.readValue(PERSISTENCE_ID));
     }
 
     /**
@@ -57,19 +72,16 @@ final class SettingsStore {
     private SettingsRecord readAndReplace(UnaryOperator<SettingsRecord> change) {
         Store store = SystemStore.of(system).store();
         AcquiredState found = await(store.acquireState(PERSISTENCE_ID));
-        SettingsRecord next = change.apply(
-                found.value().map(value -> decode((StoredState) value)).orElse(SettingsRecord.EMPTY));
-        Cbor text = new Cbor(next.toText().getBytes(StandardCharsets.UTF_8));
-        await(store.writeState(
-                PERSISTENCE_ID,
-                found.fence(),
-                found.revision() + 1,
-                new StoredState(new EncodedValue(WIRE_NAME, text))));
+        SettingsRecord next = change.apply(found.value().map(SettingsStore::decode).orElse(SettingsRecord.EMPTY));
+        await(store.writeState(PERSISTENCE_ID, found.fence(), found.revision() + 1, next.toText()));
         return next;
     }
 
-    private static SettingsRecord decode(StoredState stored) {
-        return SettingsRecord.parse(new String(stored.state().cbor().bytes(), StandardCharsets.UTF_8));
+    private static SettingsRecord decode(Object value) {
+        return SettingsRecord.parse(
+                value instanceof StoredState old
+                        ? new String(old.state().cbor().bytes(), StandardCharsets.UTF_8)
+                        : (String) value);
     }
 
     /**

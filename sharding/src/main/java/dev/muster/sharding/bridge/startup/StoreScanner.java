@@ -127,6 +127,11 @@ final class StoreScanner {
                 .map(StoredState.class::cast);
     }
 
+    /** Returns the value that Muster itself has stored under an id; empty if there is none. */
+    Optional<Object> readValue(String persistenceId) {
+        return readWithRetries(view -> view.readState(persistenceId));
+    }
+
     /** Returns whether any event was ever stored under a persistence id. */
     boolean hasEvents(String persistenceId) {
         return readHighestSequenceNr(persistenceId) > 0;
