@@ -40,10 +40,8 @@ class ClockCheckTest {
     }
 
     @Test
-    void neither_a_slow_response_nor_one_without_a_clock_counts_as_a_difference() {
+    void a_slow_response_does_not_count_as_a_difference() {
         respond(NOW + 50_000, 60_000);
-        respond(Hello.Response.NO_CLOCK, 5);
-        respond(Hello.Response.NO_CLOCK, 5);
 
         assertThat(check.findRisk(members)).isEmpty();
     }

@@ -1,5 +1,9 @@
 package dev.muster.runtime.join;
 
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.Extension;
+import java.nio.ByteBuffer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -20,6 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 class JoinCompatibilityTest {
+    private static final int BYTES_FROM_MARKER_STATUS = 5;
     private static final DowningSettingValues NO_SETTINGS = new DowningSettingValues(new TreeMap<>());
     private static final Hello.Response OWN = response("demo", "h1", List.of("Counter/add", "Counter/get"), 256);
 
@@ -53,7 +58,7 @@ class JoinCompatibilityTest {
     void an_old_version_is_reported_before_any_other_conflict() {
         Hello.Response theirs = withVersion(3, response("demo", "h2", List.of("Counter/get", "Counter/set"), 64));
 
-        assertThat(findIncompatibility("a:1", OWN, theirs)).hasValue(UpgradeGuard.describeTooOld("member a:1"));
+        assertThat(findIncompatibility("a:1", OWN, theirs)).hasValue(UpgradeGuard.describeOldNode("the node a:1"));
     }
 
     @Test
@@ -88,7 +93,7 @@ class JoinCompatibilityTest {
         assertThat(roundTrip(lan)).isEqualTo(lan);
         assertThat(findIncompatibility("a:1", lan, lan)).isEmpty();
         assertThat(findIncompatibility("a:1", lan, OWN))
-                .as("an earlier release")
+                .as("a release without these keys")
                 .isEmpty();
         assertThat(findIncompatibility("a:1", local, lan))
                 .hasValue("seed a:1 has muster.downing.profile = lan, but this node has local; set "
@@ -119,10 +124,10 @@ class JoinCompatibilityTest {
         byte[] frame = serializer.toBinary(OWN);
 
         assertThat(serializer.fromBinary(frame, serializer.manifest(OWN))).isEqualTo(OWN);
-        Hello.Request request = new Hello.Request(1, "a mark");
+        Hello.Request request = new Hello.Request(Hello.VERSION, "a mark");
         assertThat(serializer.fromBinary(serializer.toBinary(request), serializer.manifest(request)))
                 .isEqualTo(request);
-        for (int length = 0; length < frame.length - 3; length++) {
+        for (int length = 0; length < frame.length; length++) {
             byte[] cut = Arrays.copyOf(frame, length);
             assertThat(serializer.fromBinary(cut, "a"))
                     .as("cut to %d bytes", cut.length)
@@ -162,24 +167,49 @@ class JoinCompatibilityTest {
                         + "moves would lose acknowledged writes; use one store");
     }
 
-    /**
-     * The messages of the first release are a prefix of the current ones, because later releases only append fields.
-     */
+    /** The messages of the first release are a prefix of the current ones. */
     @Test
-    void hellos_are_compatible_with_the_first_release_in_both_directions() throws Exception {
+    void the_hellos_of_the_first_release_are_recognized() throws Exception {
         HelloSerializer serializer = new HelloSerializer(system);
         byte[] answer = serializer.toBinary(withVersion(1, OWN));
-        byte[] firstAnswer = Arrays.copyOf(answer, answer.length - 3);
+        byte[] firstAnswer = Arrays.copyOf(answer, answer.length - BYTES_FROM_MARKER_STATUS);
 
         assertThat(serializer.fromBinary(firstAnswer, "a")).isEqualTo(withVersion(1, OWN));
         assertThat(serializer.fromBinary(new byte[] {1}, "q")).isEqualTo(new Hello.Request(1, ""));
-        assertThat(serializer.toBinary(new Hello.Request(1, "a mark"))).startsWith(1);
+    }
+
+    @Test
+    void an_unknown_optional_extension_is_skipped() throws Exception {
+        HelloSerializer serializer = new HelloSerializer(system);
+        Hello.Request request = new Hello.Request(Hello.VERSION, "a mark");
+        Extension unknown = Extension.optional(7, content -> content.writeString("new"));
+
+        assertThat(serializer.fromBinary(encodeWith(OWN, unknown), "a")).isEqualTo(OWN);
+        assertThat(serializer.fromBinary(encodeWith(request, unknown), "q")).isEqualTo(request);
+    }
+
+    @Test
+    void an_unknown_required_extension_is_refused() throws Exception {
+        byte[] answer = encodeWith(OWN, Extension.required(7, content -> content.writeString("new")));
+
+        assertThat(new HelloSerializer(system).fromBinary(answer, "a")).isInstanceOf(Hello.Unreadable.class);
+    }
+
+    /** Replaces the last byte of the frame, which is its empty block of extensions. */
+    private static byte[] encodeWith(Hello hello, Extension extension) {
+        byte[] frame = new HelloSerializer(system).toBinary(hello);
+        FrameWriter block = new FrameWriter(Hello.VERSION);
+        Extensions.of(extension).write(block);
+        return ByteBuffer.allocate(frame.length - 1 + block.size() - 1)
+                .put(frame, 0, frame.length - 1)
+                .put(block.toBytes(), 1, block.size() - 1)
+                .array();
     }
 
     @Test
     void an_unknown_marker_status_from_a_later_release_causes_a_retry() throws Exception {
         byte[] answer = new HelloSerializer(system).toBinary(OWN);
-        answer[answer.length - 3] = 77;
+        answer[answer.length - BYTES_FROM_MARKER_STATUS] = 77;
 
         assertThat(new HelloSerializer(system).fromBinary(answer, "a"))
                 .isEqualTo(OWN.withMarkerStatus(Hello.MarkerStatus.UNCLEAR));

@@ -1,5 +1,8 @@
 package dev.muster.runtime.join;
 
+import org.apache.pekko.cluster.Valid;
+import org.apache.pekko.cluster.Invalid;
+import dev.muster.membership.wire.WireFormatCheck;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -34,106 +37,73 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node that answers with an old version of the handshake stands in for one that is too old. */
+/** A node that answers with an old version of the handshake stands in for an old one. */
 @Tag("real-time")
 @Tag("extended")
 class UpgradeGuardTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final String HELLO_ACTOR = "muster-hello";
-    private static final int OLD_VERSION = 3;
-    private static final int PREVIOUS_VERSION = 4;
+    private static final int OLD_VERSION = Hello.VERSION - 1;
 
     @RegisterExtension
     static final SharedNode MEMBER = new SharedNode(UpgradeGuardTest::builder);
 
     private final Node member = MEMBER.get();
     private boolean hasStoppedActor;
-    private @Nullable ActorSystem oldSystem;
 
     @AfterEach
     void stop() {
-        if (hasStoppedActor || oldSystem != null) {
+        if (hasStoppedActor) {
             MEMBER.discard();
-        }
-        if (oldSystem != null) {
-            ((ExtendedActorSystem) oldSystem).finalTerminate();
         }
     }
 
     @Test
-    void a_node_refuses_to_join_an_old_member_and_names_both_ways_to_upgrade() {
+    void a_node_refuses_to_join_an_old_member_and_names_the_full_stop() {
         String address = member.self().node().address();
         answerWithVersion(OLD_VERSION);
 
         assertThatThrownBy(() -> builder().seeds(address).start().close())
                 .isInstanceOf(StartFailure.class)
-                .hasMessage("member " + address + " runs a version of Muster that is too old for a rolling upgrade to"
-                        + " this one; either stop all old nodes before you start this version, or first upgrade them"
-                        + " to the release 439c92586");
+                .hasMessage("the node " + address + " runs the release bd94942b2 of Muster or an earlier one, and the"
+                        + " upgrade to this release is a full stop; stop all old nodes, also those of other clusters on"
+                        + " the same store, and then start the new ones");
     }
 
     @Test
-    void a_node_joins_a_member_of_the_previous_release() {
-        answerWithVersion(PREVIOUS_VERSION);
+    void an_old_node_among_the_seeds_does_not_keep_a_node_from_joining_current_members() {
+        try (Node current = builder().start()) {
+            answerWithVersion(OLD_VERSION);
+            stopActor("muster-formation");
 
-        try (Node joiner = builder().seeds(member.self().node().address()).start()) {
-            assertThat(joiner.membership().members()).hasSize(2);
+            try (Node joiner = builder()
+                    .seeds(member.self().node().address(), current.self().node().address())
+                    .start()) {
+                assertThat(joiner.membership().members()).hasSize(2);
+            }
         }
     }
 
     @Test
-    void a_node_does_not_start_beside_an_old_member_that_the_handshake_has_missed() {
-        stopActor(UpgradeGuard.NAME); // The previous release admits old nodes.
-        Cluster old = joinWithVersion(OLD_VERSION);
-        await().atMost(PATIENCE).until(() -> old.selfMember().status().equals(MemberStatus.up()));
-
-        assertThatThrownBy(() ->
-                        builder().seeds(member.self().node().address()).start().close())
-                .isInstanceOf(StartFailure.class)
-                .hasMessageContaining(old.selfAddress().getPort().orElseThrow() + " runs a version of Muster");
+    void the_handshake_of_an_old_node_is_refused_through_a_setting() {
+        assertThat(sendHello(OLD_VERSION).settings().values().get("muster.downing.strategy"))
+                .contains("refuses this version");
     }
 
     @Test
-    void the_handshake_of_an_old_node_is_refused() {
-        assertThat(sendHello(OLD_VERSION).clusterName()).contains("refuses this version");
+    void the_handshake_of_the_oldest_nodes_is_refused_through_the_cluster_name() {
+        assertThat(sendHello(1).clusterName()).contains("refuses this version");
     }
 
     @Test
-    void the_handshake_of_the_previous_release_is_accepted() {
-        assertThat(sendHello(PREVIOUS_VERSION).clusterName()).isEqualTo("guarded");
-    }
+    void an_actor_system_of_an_old_release_cannot_join_without_a_handshake() {
+        Config config = system().settings().config();
+        Config old = config.withoutPath("pekko.cluster.configuration-compatibility-check.checkers.muster-wire-format");
+        WireFormatCheck check = new WireFormatCheck();
 
-    @Test
-    void an_old_node_that_has_joined_without_a_handshake_has_to_leave_once_it_is_up() {
-        TestProbe<ClusterEvent.MemberEvent> probe = TestProbe.create(member.system());
-        Cluster.get(system())
-                .subscribe(
-                        Adapter.toClassic(probe.ref()),
-                        ClusterEvent.initialStateAsEvents(),
-                        ClusterEvent.MemberUp.class,
-                        ClusterEvent.MemberLeft.class);
-        assertThat(probe.receiveMessage(PATIENCE).member().address()).isEqualTo(address());
-
-        Cluster old = joinWithVersion(OLD_VERSION);
-
-        assertThat(probe.receiveSeveralMessages(2, PATIENCE))
-                .allMatch(event -> event.member().address().equals(old.selfAddress()))
-                .map(event -> event.member().status())
-                .containsExactly(MemberStatus.up(), MemberStatus.leaving());
-        await().atMost(PATIENCE).until(old::isTerminated);
-        await().atMost(PATIENCE).until(() -> member.membership().members().size() == 1);
-    }
-
-    @Test
-    void a_node_has_the_roles_and_the_actor_that_the_previous_release_looks_for() {
-        assertThat(Cluster.get(system()).getSelfRoles())
-                .contains(
-                        "muster:merges-hand-overs",
-                        "muster:takes:16777216",
-                        "muster:request-contexts",
-                        "muster:starting");
-        assertThat(system().actorSelection("/system/muster-commit-notices").resolveOne(PATIENCE))
-                .succeedsWithin(PATIENCE);
+        assertThat(check.check(old, config)).isInstanceOf(Invalid.class);
+        assertThat(check.check(config, config)).isEqualTo(Valid.getInstance());
+        assertThat(check.check(old.withoutPath("muster"), config)).isEqualTo(Valid.getInstance());
     }
 
     private static Node.Builder builder() {
@@ -142,10 +112,6 @@ class UpgradeGuardTest {
 
     private ActorSystem system() {
         return member.system().classicSystem();
-    }
-
-    private Address address() {
-        return Cluster.get(system()).selfAddress();
     }
 
     private void stopActor(String name) {
@@ -201,18 +167,5 @@ class UpgradeGuardTest {
                     .match(Hello.Request.class, request -> getSender().tell(response, ActorRef.noSender()))
                     .build();
         }
-    }
-
-    /** Joins a node without a handshake. It has the roles that 846288a6 and 439c92586 have in common. */
-    private Cluster joinWithVersion(int version) {
-        Config config = ConfigFactory.parseMap(Map.of(
-                        "pekko.cluster.roles", List.of(MessageRoles.CONTEXT_ROLE, MemberCapabilities.CARETAKER_ROLE)))
-                .withFallback(system().settings().config());
-        ActorSystem started = ActorSystem.create("muster", config);
-        oldSystem = started;
-        ((ExtendedActorSystem) started).systemActorOf(responder(version), HELLO_ACTOR);
-        Cluster cluster = Cluster.get(started);
-        cluster.join(address());
-        return cluster;
     }
 }
