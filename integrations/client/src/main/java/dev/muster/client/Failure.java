@@ -144,7 +144,7 @@ record Failure(Kind kind, RuntimeException exception) {
             String code = problem.path("code").textValue();
             if (type == ProblemType.TIMEOUT && WorkflowRuntime.UNKNOWN_CODE.equals(code)) {
                 return new Failure(Kind.NOT_STARTED, RequestRejected.withCode(code, detail));
-            } else if (type == ProblemType.KEY_REUSED) { // A node of 439c92586 calls its outcome not-applied.
+            } else if (type == ProblemType.KEY_REUSED) {
                 return new Failure(
                         Kind.FINAL_FOR_KEY,
                         EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.UNKNOWN, detail));

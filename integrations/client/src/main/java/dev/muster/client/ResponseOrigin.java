@@ -15,8 +15,8 @@ import java.util.Set;
 enum ResponseOrigin {
     /** The response has the {@code Muster-Response} header. */
     NODE,
-    /** The response has the two standard headers that nodes of every version send, but that a gateway may add too. */
-    EARLIER_NODE,
+    /** The response has only the two standard headers of a node. A gateway has removed the mark, or has added these. */
+    STANDARD_HEADERS,
     /** A gateway has created the response, or has removed the node's headers. */
     UNMARKED;
 
@@ -26,17 +26,16 @@ enum ResponseOrigin {
         }
         return headers.allValues("Cache-Control").contains("no-store")
                         && headers.allValues("X-Content-Type-Options").contains("nosniff")
-                ? EARLIER_NODE
+                ? STANDARD_HEADERS
                 : UNMARKED;
     }
 
     /** Returns whether a response is recognizably the entity's reply. */
     static boolean isReply(Exchange.Response response, Target target) {
         if (response.status() == 204) {
-            // An earlier node that Spring serves has no other mark, but sends this status only for a Void reply.
-            // A gateway may remove the header from the reply to a run, too.
+            // A gateway may have removed the mark, but a node sends this status only for a Void reply or a run.
             return response.origin() == NODE
-                    || (response.origin() == EARLIER_NODE
+                    || (response.origin() == STANDARD_HEADERS
                             && (target.json().replyShape() == ValueShape.Scalar.VOID || target.runsWorkflow()));
         }
         return response.isJson() && (response.origin() == NODE || matchesReplyType(response, target));
@@ -47,7 +46,7 @@ enum ResponseOrigin {
             return false;
         }
         JsonNode document = Failure.parseJson(response.body());
-        boolean isMarked = response.origin() == EARLIER_NODE;
+        boolean isMarked = response.origin() == STANDARD_HEADERS;
         if (isMarked && document.isNull()) {
             return true;
         }

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("real-time")
 @Tag("extended")
 class CallTest extends FakeServerFixture {
-    private static final String EARLIER_HEADERS = "\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff";
+    private static final String STANDARD_HEADERS = "\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff";
     private static final Counter.Add ADD = new Counter.Add(1);
 
     @ParameterizedTest
@@ -200,7 +200,7 @@ class CallTest extends FakeServerFixture {
     @ParameterizedTest
     @ValueSource(strings = {"{}", "{\"message\":\"sorry\"}", "<html>", "", "\"sorry\"", "[]", "true"})
     void the_json_of_a_proxy_is_not_a_reply(String body) throws Exception {
-        for (String headers : List.of("", EARLIER_HEADERS)) {
+        for (String headers : List.of("", STANDARD_HEADERS)) {
             MusterClient client = closeLater(builder(server(respond(200, "application/json" + headers, body))
                             .url())
                     .build());
@@ -216,7 +216,7 @@ class CallTest extends FakeServerFixture {
     @Test
     void an_empty_response_is_a_reply_only_with_the_headers_of_a_node() throws Exception {
         EntityRef<Counter> counter =
-                counter(server(respond(204, "text/plain", ""), respond(204, "text/plain" + EARLIER_HEADERS, ""))
+                counter(server(respond(204, "text/plain", ""), respond(204, "text/plain" + STANDARD_HEADERS, ""))
                         .url());
 
         assertThat(failureOf(counter.ask(new Counter.Reset()))).isInstanceOf(AskTimeout.class);
@@ -225,7 +225,7 @@ class CallTest extends FakeServerFixture {
 
     @Test
     void an_empty_response_with_standard_headers_is_not_the_reply_to_a_request_that_returns_a_value() throws Exception {
-        FakeServer proxy = server(respond(204, "text/plain" + EARLIER_HEADERS, ""));
+        FakeServer proxy = server(respond(204, "text/plain" + STANDARD_HEADERS, ""));
 
         assertThat(failureOf(counter(proxy.url()).ask(ADD))).isInstanceOf(AskTimeout.class);
     }
@@ -237,8 +237,8 @@ class CallTest extends FakeServerFixture {
     }
 
     @Test
-    void an_earlier_node_may_reply_with_other_components() throws Exception {
-        FakeServer node = server(respond(200, "application/json" + EARLIER_HEADERS, "{\"serial\":7,\"added\":1}"));
+    void a_reply_with_only_the_standard_headers_may_have_other_components() throws Exception {
+        FakeServer node = server(respond(200, "application/json" + STANDARD_HEADERS, "{\"serial\":7,\"added\":1}"));
         MusterClient client = closeLater(builder(node.url()).build());
 
         assertThat(client.entity(Shop.Mirror.class, "m").await(echo()).serial()).isEqualTo(7);

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * Thread safe.
  *
  * <p>A background thread sends the changed spans in batches, so killing the node can lose the latest activity. That may
- * hide an overlap but never invents one. A release with an older Muster reports nothing.
+ * hide an overlap but never invents one.
  */
 public final class NodeReporter {
     private static final long FLUSH_INTERVAL_MILLIS = 250;

@@ -201,8 +201,8 @@ final class CassandraEntityJournal implements EntityJournal {
     }
 
     private CompletableFuture<Boolean> writeAndIndexEventsOrFail(FencedLog log, List<SerializedEvent> events) {
-        // Every write gets this timestamp, even if it is not added to the event index: when an earlier release recovers
-        // the entity, it finds the rows of the last atomic write by their shared timestamp.
+        // Every write gets this timestamp, even if it is not added to the event index: a recovery
+        // finds the rows of the last atomic write by their shared timestamp.
         long millis = writeClock.nextMillis(services.clock().millis());
         List<SerializedEvent> timestamped =
                 events.stream().map(event -> event.withTimestamp(millis)).toList();

@@ -35,7 +35,7 @@ public final class CassandraSchema {
     /** The version of new tables. */
     static final int VERSION = 3;
 
-    /** The version that the previous release needs, and that stays in use until {@link KeyspaceUpgrade} has run. */
+    /** The version that releases up to 439c92586 have created, and that stays in use until {@link KeyspaceUpgrade} has run. */
     static final int PREVIOUS_VERSION = 2;
 
     /** The columns of the table {@code event} that the previous version lacks, by name. */

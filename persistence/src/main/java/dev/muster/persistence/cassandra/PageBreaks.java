@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  * Marks the events after which a read should stop, about once per MiB. Cassandra limits a page only by its rows, and
  * small events do not show that large ones follow.
  *
- * <p>A break is an empty row with the negated sequence number, which earlier releases never read. An event gets one
+ * <p>A break is an empty row with the negated sequence number. An event gets one
  * with a probability that is proportional to its size, so a writer need not know what its predecessors have stored.
  */
 final class PageBreaks {

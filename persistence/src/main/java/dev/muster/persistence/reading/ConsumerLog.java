@@ -20,7 +20,7 @@ import org.apache.pekko.stream.javadsl.Source;
  * <p>An erasure has the payload {@link Erasure#INSTANCE} and the sequence number at which the generation ended. It
  * follows every delivered event of that generation and precedes every event of the next one, whether the reader was
  * behind or up to date. Like an event, it may be delivered again. A reader that asks for erasures gets no gap for the
- * events that an erasure has deleted. A reader that does not ask, including one of an earlier release, sees no
+ * events that an erasure has deleted. A reader that does not ask sees no
  * difference from a log without erasures.
  */
 public interface ConsumerLog extends EventLog {

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 
 /**
  * The SQL operations on the {@code change} table, which has the last change of each entity of a followed type. Triggers
- * maintain it, so it also has the writes of earlier releases, which otherwise ignore it. The tables exist once a type
+ * maintain it, so no writer can miss it. The tables exist once a type
  * has been followed, and the triggers only while one is.
  *
  * <p>Each change gets an ordinal above all others. A registration in {@code followed_type} has a random id, so offsets

@@ -12,8 +12,7 @@ import java.util.List;
  * erasure's entry in the event log, the proof that a late snapshot must be dropped, and the job that removes the
  * generation's entries.
  *
- * <p>Its ordinal comes from the same counter as those of events. Earlier releases ignore the table and see only an
- * unused ordinal; they would report any additional row of the {@code event} table as a gap.
+ * <p>Its ordinal comes from the same counter as those of events.
  */
 public final class ErasureTable {
     /** Creates the table in a file that lacks it, because an earlier release has written the file. */

@@ -5,7 +5,7 @@ import java.util.UUID;
 
 /**
  * Random tokens that nodes write into the journal file to verify that they share it. A copy of the file contains only
- * the tokens written before it was made. The table is created with the first token, and earlier releases ignore it.
+ * the tokens written before it was made. The table is created with the first token.
  */
 final class FileMarkers {
     /**

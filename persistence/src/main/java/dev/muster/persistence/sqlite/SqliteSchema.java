@@ -170,7 +170,7 @@ final class SqliteSchema {
         if (fromVersion < 3) {
             createEventTables(db, fromVersion);
         }
-        // Earlier releases ignore this table, so it needs no new version.
+        // Files of earlier releases have version 3 without this table.
         ErasureTable.createIfMissing(db);
         db.execute("PRAGMA user_version = " + VERSION);
     }

@@ -12,7 +12,7 @@ package dev.muster.persistence.sqlite;
 public final class Tombstones {
     /**
      * The {@code adapter_manifest} of a deletion marker that event log readers skip, because the row it replaces was
-     * not an event. Earlier releases ignore this value and report missed events.
+     * not an event.
      */
     public static final String SILENT = "muster:no-event";
 

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The SQL operations on the tables that hold the rows of all views. Earlier releases ignore these tables.
+ * The SQL operations on the tables that hold the rows of all views.
  *
  * <p>A rescue leaves them out, because they could be ahead of the rescued entities. It recognizes records by their
  * column types, so no record here may look like one of the journal. That rules out {@code AUTOINCREMENT}, whose counter

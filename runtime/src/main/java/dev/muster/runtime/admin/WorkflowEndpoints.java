@@ -279,8 +279,7 @@ final class WorkflowEndpoints {
     }
 
     /**
-     * The phase UNDOING also covers an undo that is waiting for the current step, and members of earlier releases do
-     * not mention that in their reply, so this reads the store again.
+     * The phase UNDOING also covers an undo that is waiting for the current step, so this reads the store again.
      */
     private ChangeResult toUndoResult(EntityType<?> type, String id, WorkflowStatus reply) {
         if (!reply.isOver()

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class Api {
     private static final Pattern ORIGIN = Pattern.compile("https?://([a-z0-9_.-]+|\\[[0-9a-f:.]+])(:[0-9]+)?");
 
-    /** For any other status, clients, gateways or earlier releases of ctl would report a temporary or unknown failure. */
+    /** For any other status, clients and gateways would report a temporary or unknown failure. */
     private static final List<Integer> REJECTION_STATUSES = List.of(400, 403, 404, 409, 422);
 
     private final Map<String, Integer> rejectionStatuses = new TreeMap<>();

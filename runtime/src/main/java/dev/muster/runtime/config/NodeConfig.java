@@ -266,7 +266,7 @@ public final class NodeConfig {
             // With several lanes, Artery has no way to close a dead message connection.
             Map.entry(ARTERY + "outbound-lanes", 1),
             Map.entry("pekko.cluster.seed-nodes", List.of()),
-            // Members compare these two class names on a join, so they cannot change in a rolling upgrade.
+            // Members compare these two class names on a join, so they cannot change without a full stop.
             Map.entry(
                     "pekko.cluster.failure-detector.implementation-class",
                     "dev.muster.membership.internal.SwimFailureDetector"),

@@ -14,8 +14,8 @@ import java.util.Set;
  * Creates and accesses the two tables that Muster keeps in the database of an SQL consumer. {@link ShareOffsets} and
  * {@link HandledEvents} each manage the rows of one table.
  *
- * <p>The schema cannot change, because earlier releases use the same tables and the database user may not be allowed to
- * alter them. All statements work unchanged on PostgreSQL, MySQL, MariaDB, H2 and SQLite.
+ * <p>The schema cannot change, because the database user may not be allowed to alter the
+ * tables. All statements work unchanged on PostgreSQL, MySQL, MariaDB, H2 and SQLite.
  */
 final class ConsumerTables {
     private static final String CREATE_OFFSETS = "CREATE TABLE muster_consumer (consumer VARCHAR(210) NOT NULL,"

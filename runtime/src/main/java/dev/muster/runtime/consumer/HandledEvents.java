@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Deduplicates the events of an SQL consumer, which the event log may deliver twice. The table {@code muster_consumed}
  * stores the last handled sequence number of each entity.
  *
- * <p>An entity's row is keyed by its persistence id whenever possible, because earlier releases look for it there. It
+ * <p>An entity's row is keyed by its persistence id whenever possible, because earlier releases have stored it there. It
  * is keyed by the id's hash if the database cannot store the id exactly, or if its collation equates the id with one
  * that already has a row, as MySQL does for case, accents and trailing spaces. For the same reason, the keys that a
  * query returns are compared again in Java.

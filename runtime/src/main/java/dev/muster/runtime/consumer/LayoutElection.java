@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>If all shares vote {@link Vote#FREE}, the layout is stripes. Otherwise the poll is repeated.
  * </ol>
  *
- * <p>A share on a node of 439c92586 with {@code muster.keep-rollback} never votes {@code FREE}, and chooses ranges, which the
- * others then adopt. Thread safe.
+ * <p>Only stored offsets of releases up to 439c92586 have ranges. Thread safe.
  */
 final class LayoutElection {
     @Wire("Vote")
@@ -28,7 +27,7 @@ final class LayoutElection {
         STRIPES,
         /** The share has no offset and can use either layout. */
         FREE,
-        /** The share has not read its offset yet, may still choose ranges, or did not reply. */
+        /** The share has not read its offset yet, or did not reply. */
         UNKNOWN
     }
 

@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
  * lock.
  *
  * <p>An offset that does not fit the column is split across extra rows, numbered {@code share + 1000}, {@code share +
- * 2000} and so on. The share's own row then contains the offset's hash. An earlier release rejects that as malformed
- * instead of continuing from a wrong offset.
+ * 2000} and so on. The share's own row then contains the offset's hash.
  */
 final class ShareOffsets {
     private static final int COLUMN_LENGTH = 2000;

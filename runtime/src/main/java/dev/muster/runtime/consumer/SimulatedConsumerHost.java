@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs consumers on one incarnation of a simulated node. Shares always use {@link ShareLayout#STRIPES} without a vote,
- * because the election serves old offsets and rollbacks, which are not simulated. Not thread safe.
+ * because the election serves old offsets, which are not simulated. Not thread safe.
  */
 final class SimulatedConsumerHost implements ConsumerHost {
     private final SimulatedNode node;

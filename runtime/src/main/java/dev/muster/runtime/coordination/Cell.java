@@ -161,12 +161,8 @@ public final class Cell<T> {
             return current;
         }
 
-        /** An owner of 439c92586 refuses an unconditional write, which is then repeated as a conditional one. */
         boolean tryWrite(long version, byte[] bytes, boolean isUnconditional) {
             CellState.WriteResult result = write(isUnconditional ? -version : version, bytes);
-            if (isUnconditional && result != CellState.WriteResult.WRITTEN) {
-                result = write(version, bytes);
-            }
             if (result == CellState.WriteResult.FORGOTTEN && ambiguousFailure != null) {
                 throw ambiguousFailure;
             }

@@ -10,7 +10,7 @@ import dev.muster.sharding.Wire;
  * @param permits the number of permits requested
  * @param capacity the total number of permits, as specified by the caller
  * @param token the fencing token, or 0 while the claim is waiting. An update has {@link #ATTEMPT} for a claim that must not
- *     wait, which a lock entity of 439c92586 takes for 0
+ *     wait
  */
 @Wire("Claim")
 record LockClaim(long node, long number, int permits, int capacity, long token) {

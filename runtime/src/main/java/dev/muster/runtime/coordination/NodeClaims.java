@@ -22,9 +22,6 @@ final class NodeClaims {
 
     private final Map<Long, LockClaim> openClaims = new LinkedHashMap<>();
 
-    /** The attempts that have failed. They are no longer sent, but an entity of 439c92586 has them until their removal. */
-    private final Set<Long> refusedClaims = new HashSet<>();
-
     private long version;
     private long knownToken;
     private long requestCount;
@@ -64,7 +61,6 @@ final class NodeClaims {
     /** Releases a granted claim or withdraws a waiting one. */
     List<Output> removeClaim(long claimNumber, long nextVersion) {
         openClaims.remove(claimNumber);
-        refusedClaims.remove(claimNumber);
         return onClaimsChanged(nextVersion);
     }
 
@@ -87,12 +83,7 @@ final class NodeClaims {
             return outputs;
         }
         outputs.add(new Confirmed(request.version()));
-        for (LockClaim claim : openClaims()) {
-            if (claim.isAttempt() && claim.number() <= request.version()) {
-                openClaims.remove(claim.number());
-                refusedClaims.add(claim.number());
-            }
-        }
+        openClaims.values().removeIf(claim -> claim.isAttempt() && claim.number() <= request.version());
         if (request.version() != version) {
             outputs.add(startUpdateRequest(0));
         } else if (hasWaitingClaim()) {
@@ -121,7 +112,7 @@ final class NodeClaims {
 
     /** Returns whether there are no claims and the lock entity has confirmed that. */
     boolean isIdle() {
-        return openClaims.isEmpty() && refusedClaims.isEmpty() && requestInFlight == null;
+        return openClaims.isEmpty() && requestInFlight == null;
     }
 
     private List<Output> onClaimsChanged(long nextVersion) {

@@ -29,7 +29,7 @@ public final class IdempotencyHeaders {
     /** The response header which shows that the handler has passed the key to an entity, so that a page may retry. */
     public static final String KEY_USED = "Muster-Key-Used";
 
-    /** The response header which shows that a retry could take effect twice. A page of 439c92586 retries without it. */
+    /** The response header which shows that a retry could take effect twice. */
     public static final String KEY_IGNORED = "Muster-Key-Ignored";
 
     /** The response header which shows that no handler has run, so that a page may retry. */
@@ -68,7 +68,7 @@ public final class IdempotencyHeaders {
             throw new IllegalArgumentException("the time of the first attempt, " + stated
                     + ", is more than a minute in the future; check the caller's clock");
         }
-        // A node of 439c92586 does not know the mark, and must go by the same time when it forgets the key.
+        // The time in a marked key takes precedence over the headers.
         long firstTriedMillis = new IdempotencyKey(text, stated.toEpochMilli()).effectiveFirstTriedMillis();
         return new OutsideCalls.Key(text, Instant.ofEpochMilli(firstTriedMillis));
     }

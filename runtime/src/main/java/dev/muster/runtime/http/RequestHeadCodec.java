@@ -1,5 +1,6 @@
 package dev.muster.runtime.http;
 
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -43,6 +44,7 @@ final class RequestHeadCodec {
         } catch (CertificateException e) {
             throw new AssertionError("a certificate that TLS has received has an encoding", e);
         }
+        Extensions.NONE.write(frame);
         return frame.size() > MAX_BYTES ? null : frame.toBytes();
     }
 
@@ -63,6 +65,7 @@ final class RequestHeadCodec {
                 chain.add((X509Certificate) CertificateFactory.getInstance("X.509")
                         .generateCertificate(new ByteArrayInputStream(certificate)));
             }
+            Extensions.read(frame, 0);
             return new RequestHead(
                     "GET",
                     rawPath,

@@ -70,8 +70,7 @@ public final class ScheduleEntity extends DurableEntity<ScheduleEntity, Schedule
 
     /**
      * The occurrences up to {@code untilMillis} are done. The recurrence is empty until the schedule has started. For a
-     * workflow without a backlog, a line with the id of its last run follows, which earlier releases take for a change of
-     * the schedule.
+     * workflow without a backlog, a line with the id of its last run follows.
      */
     public record Progress(String recurrence, long untilMillis) {
         static Progress of(Advance call, @Nullable String lastWorkflowId, Instant until) {

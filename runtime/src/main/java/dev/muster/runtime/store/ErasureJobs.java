@@ -58,10 +58,6 @@ public final class ErasureJobs implements AutoCloseable {
         isClosed = true;
     }
 
-    /**
-     * In a rolling upgrade, a node becomes the oldest when the last node of the earlier release has left, after which no
-     * more leftovers arise.
-     */
     private boolean isOldestHost() {
         Cluster cluster = Cluster.get(system);
         return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 
 /**
  * Goes through the store in small steps, and removes the data that erasures have left behind without listing it. Only
- * earlier releases and PostgreSQL's schema version 1 leave such data. A rollback cannot be detected afterward, so the
+ * earlier releases and PostgreSQL's schema version 1 leave such data. A node can still run on that schema, so the
  * sweep is repeated every week.
  *
  * <p>The progress is a durable state, so that restarts neither repeat a sweep nor keep a long one from ending. Its text
@@ -33,7 +33,7 @@ final class LeftoverSweep {
     private static final String RUNNING_PREFIX = "at ";
     private static final String DONE_PREFIX = "done ";
 
-    /** The id of Pekko's serializer for strings, with which every release can read the state. */
+    /** The id of Pekko's serializer for strings. */
     private static final int STRING_SERIALIZER_ID = 20;
 
     private final Erasures erasures;

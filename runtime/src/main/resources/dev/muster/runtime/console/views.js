@@ -235,20 +235,19 @@ function showEntities(part, cluster) {
   );
 }
 
-/** `overload` is missing if the node has been rolled back to an earlier release while the page was open. */
 function showBudget(overload) {
-  const uses = Object.entries(overload?.usedBytes ?? {});
+  const uses = Object.entries(overload.usedBytes);
   const used = uses.reduce((sum, [, bytes]) => sum + bytes, 0);
-  setText("budget-total", overload ? `${formatBytes(used)} of ${formatBytes(overload.budgetBytes)} on this node` : "");
+  setText("budget-total", `${formatBytes(used)} of ${formatBytes(overload.budgetBytes)} on this node`);
   setChildren(
     "budget",
     uses.map(([use, bytes]) => tableRow(use, [formatBytes(bytes), formatNumber(overload.refusals[use])])),
   );
   const counts = [
-    [overload?.droppedAsks, "ask", "dropped"],
-    [overload?.refusedLateAsks, "ask", "refused as late"],
-    [overload?.handedBackRequests, "request", "handed back"],
-    [overload?.senderPauses, "pause", "of other nodes"],
+    [overload.droppedAsks, "ask", "dropped"],
+    [overload.refusedLateAsks, "ask", "refused as late"],
+    [overload.handedBackRequests, "request", "handed back"],
+    [overload.senderPauses, "pause", "of other nodes"],
   ];
   setText(
     "budget-note",

@@ -115,7 +115,7 @@ final class Http {
         return Objects.requireNonNullElse(http.getHeaderField(name), "");
     }
 
-    /** Returns whether a response has the header that marks a node's, or the two that nodes of every version send. */
+    /** Returns whether a response has the header that marks a node's, or the two standard ones that gateways pass on. */
     static boolean hasNodeHeaders(HttpURLConnection http) {
         return http.getHeaderField("Muster-Response") != null
                 || (hasHeader(http, "Cache-Control", "no-store")

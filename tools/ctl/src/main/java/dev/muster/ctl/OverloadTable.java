@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Formats the memory budgets and overload counters in the rows of {@code status}. Members of earlier releases report
- * none, and later releases may report further uses.
+ * Formats the memory budgets and overload counters in the rows of {@code status}. A member that has not responded
+ * has none, and later releases may report further uses.
  */
 final class OverloadTable {
     static final Column BUDGET = new Column("BUDGET", OverloadTable::formatBudget);

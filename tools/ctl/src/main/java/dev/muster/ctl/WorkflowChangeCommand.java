@@ -274,7 +274,7 @@ abstract class WorkflowChangeCommand extends WorkflowsCommand.WorkflowSubcommand
             super("skip");
         }
 
-        /** These options have their own routes, because a node of an earlier version would ignore a parameter. */
+        /** Each of these options has a route of its own. */
         @Override
         String route() {
             if (part != null && !part.equals("action") && !part.equals("compensation")) {

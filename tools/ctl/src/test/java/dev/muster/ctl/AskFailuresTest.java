@@ -141,7 +141,7 @@ class AskFailuresTest {
     }
 
     @Test
-    void the_reply_of_an_earlier_node_is_recognized() throws IOException {
+    void a_reply_is_recognized_after_a_gateway_has_removed_the_mark() throws IOException {
         String url = serve(exchange -> {
             exchange.getResponseHeaders().set("Cache-Control", "no-store");
             exchange.getResponseHeaders().set("X-Content-Type-Options", "nosniff");

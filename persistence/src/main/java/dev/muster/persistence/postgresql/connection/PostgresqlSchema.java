@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates, checks and upgrades the schema that holds the store's tables and functions. ADR 41 describes the versions. */
 public final class PostgresqlSchema {
-    /** The format version in the {@code store} table. It changes only if earlier releases must be locked out. */
+    /** The format version in the {@code store} table. It is the same in all releases. */
     public static final int FORMAT_VERSION = 1;
 
     /** The number of this release's last script. */
