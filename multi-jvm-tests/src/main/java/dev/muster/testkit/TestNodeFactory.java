@@ -103,7 +103,9 @@ record TestNodeFactory(
         try {
             node.membership().subscribeInline(listener);
         } catch (
-                NoSuchMethodError formerRelease) { // Upgrade tests run releases up to 439c92586, which call every listener inline.
+                NoSuchMethodError
+                        formerRelease) { // Upgrade tests run releases up to 439c92586, which call every listener
+            // inline.
             node.membership().subscribe(listener);
         }
         return node;

@@ -1,6 +1,5 @@
 package dev.muster.suites;
 
-import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -75,7 +74,8 @@ class FullStopIT {
         Release old = Release.of(Path.of(FormerMuster.PREVIOUS));
         cluster.awaitAllUp();
 
-        requireServing(cluster, history, first, () -> requireRefused(() -> cluster.start(Release.present()), FULL_STOP));
+        requireServing(
+                cluster, history, first, () -> requireRefused(() -> cluster.start(Release.present()), FULL_STOP));
         first.stop();
         first.restart(Release.present());
         requireServing(cluster, history, first, () -> requireRefused(() -> cluster.start(old), LOCKED_OUT));
@@ -99,8 +99,11 @@ class FullStopIT {
 
     @Test
     @Tag("slow")
-    @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.PREVIOUS, jvmFlags = {
-        "-Dmuster.downing.strategy=static-quorum", "-Dmuster.downing.static-quorum.size=1"})
+    @ClusterTest(
+            nodes = 2,
+            entities = Counter.class,
+            release = FormerMuster.PREVIOUS,
+            jvmFlags = {"-Dmuster.downing.strategy=static-quorum", "-Dmuster.downing.static-quorum.size=1"})
     void a_cluster_with_another_downing_strategy_needs_a_full_stop(Cluster cluster) {
         requireRefusals(cluster, LOCKED_OUT);
     }
@@ -113,7 +116,11 @@ class FullStopIT {
         ClusterNode second = cluster.start();
         second.stop();
 
-        requireServing(cluster, history, first, () -> requireRefused(cluster, second, Release.present(), "the cluster [n1] at "));
+        requireServing(
+                cluster,
+                history,
+                first,
+                () -> requireRefused(cluster, second, Release.present(), "the cluster [n1] at "));
         first.stop();
         second.restart(Release.present());
 
@@ -143,8 +150,9 @@ class FullStopIT {
             OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
             try (CqlSession session = OnCassandra.connect()) {
                 PreviousSchema.statements("full_stop_2", 1)
-                        .forEach(cql -> session.execute(
-                                com.datastax.oss.driver.api.core.cql.SimpleStatement.newInstance(cql).setTimeout(Duration.ofMinutes(1))));
+                        .forEach(cql ->
+                                session.execute(com.datastax.oss.driver.api.core.cql.SimpleStatement.newInstance(cql)
+                                        .setTimeout(Duration.ofMinutes(1))));
             }
         }
 

@@ -4,11 +4,9 @@ import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,5 @@
 package dev.muster.runtime.join;
 
-import dev.muster.sharding.bridge.startup.UpgradeLock;
 import dev.muster.membership.ClusterFormation;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
@@ -17,6 +16,7 @@ import dev.muster.membership.threads.NodeThreads;
 import dev.muster.runtime.StartFailure;
 import dev.muster.runtime.settings.NodeSettings;
 import dev.muster.runtime.store.NodeStore;
+import dev.muster.sharding.bridge.startup.UpgradeLock;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -112,8 +112,14 @@ public final class ClusterJoiner {
      * @throws StartFailure if one does
      */
     public void requireFullStop(NodeId self, UpgradeLock lock) {
-        new UpgradeGuard(self, settings.clusterName(), lock, handshake, name -> NodeStore.open(system).witness(name))
-                .requireFullStop(formationSettings(settings, self.contactPoint()).source());
+        new UpgradeGuard(
+                        self,
+                        settings.clusterName(),
+                        lock,
+                        handshake,
+                        name -> NodeStore.open(system).witness(name))
+                .requireFullStop(
+                        formationSettings(settings, self.contactPoint()).source());
     }
 
     /**
@@ -267,11 +273,10 @@ public final class ClusterJoiner {
         if (isFinished) { // This member has met an older cluster.
             return forAll(members, handshake::checkJoinable);
         }
-        return awaitResponses(members)
-                .thenRun(() -> {
-                    handshake.checkClock(members);
-                    requireCompatible(members);
-                });
+        return awaitResponses(members).thenRun(() -> {
+            handshake.checkClock(members);
+            requireCompatible(members);
+        });
     }
 
     /** Repeats the handshake until enough members have responded. */

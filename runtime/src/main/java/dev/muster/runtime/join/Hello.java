@@ -74,13 +74,29 @@ public sealed interface Hello extends DeadLetterSuppression {
 
         Response withState(long nowMillis, boolean hasJoinedNow) {
             return new Response(
-                    clusterName, protocolSummary, shards, journalIdentity, version, markerStatus, settings, nowMillis, hasJoinedNow);
+                    clusterName,
+                    protocolSummary,
+                    shards,
+                    journalIdentity,
+                    version,
+                    markerStatus,
+                    settings,
+                    nowMillis,
+                    hasJoinedNow);
         }
 
         /** Returns a copy with the result of looking up a request's marker. */
         Response withMarkerStatus(MarkerStatus status) {
             return new Response(
-                    clusterName, protocolSummary, shards, journalIdentity, version, status, settings, clockMillis, hasJoined);
+                    clusterName,
+                    protocolSummary,
+                    shards,
+                    journalIdentity,
+                    version,
+                    status,
+                    settings,
+                    clockMillis,
+                    hasJoined);
         }
     }
 

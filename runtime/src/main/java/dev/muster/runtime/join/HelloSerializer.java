@@ -129,9 +129,16 @@ public final class HelloSerializer extends SerializerWithStringManifest {
         Hello.ProtocolSummary protocolSummary = new Hello.ProtocolSummary(protocolHash, lines, isComplete);
         if (frame.version() < Hello.VERSION) {
             // The response of the first release ends before the marker status.
-            Hello.MarkerStatus markerStatus = frame.remaining() == 0 ? Hello.MarkerStatus.NONE : readMarkerStatus(frame);
+            Hello.MarkerStatus markerStatus =
+                    frame.remaining() == 0 ? Hello.MarkerStatus.NONE : readMarkerStatus(frame);
             return new Hello.Response(
-                    clusterName, protocolSummary, shards, journalIdentity, frame.version(), markerStatus, new DowningSettingValues(new TreeMap<>()));
+                    clusterName,
+                    protocolSummary,
+                    shards,
+                    journalIdentity,
+                    frame.version(),
+                    markerStatus,
+                    new DowningSettingValues(new TreeMap<>()));
         }
         Hello.MarkerStatus markerStatus = readMarkerStatus(frame);
         boolean hasJoined = frame.readVarint() == 1;
@@ -139,7 +146,15 @@ public final class HelloSerializer extends SerializerWithStringManifest {
         long clockMillis = frame.readZigzag();
         Extensions.read(frame, 0);
         return new Hello.Response(
-                clusterName, protocolSummary, shards, journalIdentity, frame.version(), markerStatus, settings, clockMillis, hasJoined);
+                clusterName,
+                protocolSummary,
+                shards,
+                journalIdentity,
+                frame.version(),
+                markerStatus,
+                settings,
+                clockMillis,
+                hasJoined);
     }
 
     private static DowningSettingValues readSettings(FrameReader frame) {

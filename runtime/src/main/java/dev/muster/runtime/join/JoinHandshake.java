@@ -26,7 +26,6 @@ import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Props;
-import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.pattern.Patterns;
 import org.jspecify.annotations.Nullable;
 

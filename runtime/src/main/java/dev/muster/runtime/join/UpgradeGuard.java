@@ -159,8 +159,8 @@ final class UpgradeGuard {
             }
             Thread.sleep(POLL_INTERVAL.toMillis());
         }
-        throw new StartFailure("timed out after " + STORE_TIMEOUT.toSeconds() + " s checking whether the cluster [" + name
-                + "] still runs an older Muster; check that the store is reachable");
+        throw new StartFailure("timed out after " + STORE_TIMEOUT.toSeconds() + " s checking whether the cluster ["
+                + name + "] still runs an older Muster; check that the store is reachable");
     }
 
     private static Optional<ClusterRecord> nextWrite(String name, RecordChallenge challenge, ClusterRecord record) {
@@ -190,7 +190,8 @@ final class UpgradeGuard {
         record.voters().forEach(voter -> others.add(voter.contactPoint()));
         try {
             if (!(source instanceof ContactSource.Store)) {
-                others.addAll(ContactSourceReader.createDiscovery(source).lookup().contacts());
+                others.addAll(
+                        ContactSourceReader.createDiscovery(source).lookup().contacts());
             }
         } catch (IOException unavailable) {
             LOG.debug("Failed to look up the contact points; formation reports that", unavailable);

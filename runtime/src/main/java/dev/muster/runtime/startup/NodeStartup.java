@@ -1,6 +1,5 @@
 package dev.muster.runtime.startup;
 
-import dev.muster.sharding.bridge.startup.UpgradeLock;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.crdt.CrdtSettings;
@@ -73,6 +72,7 @@ import dev.muster.sharding.bridge.startup.OtherClusters;
 import dev.muster.sharding.bridge.startup.ReleaseAdmission;
 import dev.muster.sharding.bridge.startup.StoreChecks;
 import dev.muster.sharding.bridge.startup.StoreEventHistory;
+import dev.muster.sharding.bridge.startup.UpgradeLock;
 import dev.muster.sharding.cluster.placement.HostingGate;
 import dev.muster.sharding.cluster.placement.PlacementRoles;
 import dev.muster.sharding.cluster.placement.StoreAccess;

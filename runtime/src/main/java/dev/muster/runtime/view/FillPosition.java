@@ -1,15 +1,14 @@
 package dev.muster.runtime.view;
 
-import dev.muster.membership.wire.MalformedFrameException;
-import dev.muster.membership.wire.FrameWriter;
-import dev.muster.membership.wire.FrameReader;
-import dev.muster.membership.wire.Extensions;
-import dev.muster.membership.wire.Extension;
-import dev.muster.membership.legacy.ViewCodeIds;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.muster.membership.legacy.ViewCodeIds;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.persistence.view.ViewStore.Progress;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
@@ -29,7 +28,8 @@ import java.util.stream.Stream;
  * @param finishedPasses counts the passes over the ids and the failures; it is not stored
  * @param skipped the stored extensions that this release does not know
  */
-record FillPosition(String offset, String scan, boolean isReady, Set<String> codes, long finishedPasses, Extensions skipped) {
+record FillPosition(
+        String offset, String scan, boolean isReady, Set<String> codes, long finishedPasses, Extensions skipped) {
     /** Stands for the code behind rows that were stored without a {@link CodeHash}. */
     static final String UNKNOWN_CODE = "unknown";
 

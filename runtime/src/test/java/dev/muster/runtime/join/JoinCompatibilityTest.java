@@ -1,14 +1,14 @@
 package dev.muster.runtime.join;
 
-import dev.muster.membership.wire.FrameWriter;
-import dev.muster.membership.wire.Extensions;
-import dev.muster.membership.wire.Extension;
-import java.nio.ByteBuffer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameWriter;
 import java.io.NotSerializableException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

@@ -42,7 +42,11 @@ class FillPositionTest {
     void an_unknown_optional_extension_is_stored_again() {
         Extension unknown = Extension.optional(9, content -> content.writeString("new"));
 
-        Progress next = FillPosition.of(storeWith(unknown)).orElseThrow().withOffset("8").asReady().toProgress(List.of());
+        Progress next = FillPosition.of(storeWith(unknown))
+                .orElseThrow()
+                .withOffset("8")
+                .asReady()
+                .toProgress(List.of());
 
         assertThat(FillPosition.of(next).orElseThrow().skipped().all()).containsExactly(unknown);
     }

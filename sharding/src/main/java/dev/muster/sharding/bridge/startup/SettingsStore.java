@@ -2,13 +2,11 @@ package dev.muster.sharding.bridge.startup;
 
 import dev.muster.entities.journal.SystemStore;
 import dev.muster.entities.storage.StoredState;
-import dev.muster.entityapi.codec.Cbor;
-import dev.muster.entityapi.codec.EncodedValue;
-import java.util.Optional;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.Store;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
@@ -48,9 +46,8 @@ final class SettingsStore {
 
     /** Stores the record in the current form, unless it has that form. */
     void requireCurrentForm() {
-        withRetries(() -> readValue()
-                .filter(String.class::isInstance)
-                .orElseGet(() -> readAndReplace(UnaryOperator.identity())));
+        withRetries(() ->
+                readValue().filter(String.class::isInstance).orElseGet(() -> readAndReplace(UnaryOperator.identity())));
     }
 
     private Optional<Object> readValue() {
@@ -72,7 +69,8 @@ final class SettingsStore {
     private SettingsRecord readAndReplace(UnaryOperator<SettingsRecord> change) {
         Store store = SystemStore.of(system).store();
         AcquiredState found = await(store.acquireState(PERSISTENCE_ID));
-        SettingsRecord next = change.apply(found.value().map(SettingsStore::decode).orElse(SettingsRecord.EMPTY));
+        SettingsRecord next =
+                change.apply(found.value().map(SettingsStore::decode).orElse(SettingsRecord.EMPTY));
         await(store.writeState(PERSISTENCE_ID, found.fence(), found.revision() + 1, next.toText()));
         return next;
     }
