@@ -28,6 +28,7 @@ final class CassandraDatabase implements StoreDatabase {
     private final CassandraStatementLimiter proxy;
     private final CqlSession session;
     private final PGSimpleDataSource views = new PGSimpleDataSource();
+    private String viewUrl = "";
 
     /** Creates the keyspace by running the statements. */
     CassandraDatabase(String address, String keyspace, List<String> statements) throws IOException {
@@ -49,6 +50,7 @@ final class CassandraDatabase implements StoreDatabase {
     }
 
     void useViewDatabase(String url) {
+        viewUrl = url;
         views.setUrl(url);
     }
 
@@ -76,6 +78,23 @@ final class CassandraDatabase implements StoreDatabase {
     }
 
     @Override
+    public List<Entry> snapshots() {
+        return entriesOf("snapshot");
+    }
+
+    @Override
+    public List<Entry> viewPositions() {
+        return SqlDatabase.postgresql(viewUrl).viewPositions();
+    }
+
+    @Override
+    public String formerMembers() {
+        Row row = CassandraDump.execute(session, "SELECT removed FROM " + keyspace + ".cluster_record")
+                .one();
+        return row == null ? "" : row.getString(0);
+    }
+
+    @Override
     public List<Entry> states() {
         return entriesOf("state");
     }
@@ -87,6 +106,16 @@ final class CassandraDatabase implements StoreDatabase {
 
     @Override
     public void allowEvents() {
+        proxy.removeLimits();
+    }
+
+    @Override
+    public void refuseEventsContaining(String text) {
+        proxy.limit(text, 0);
+    }
+
+    @Override
+    public void allowAllContents() {
         proxy.removeLimits();
     }
 

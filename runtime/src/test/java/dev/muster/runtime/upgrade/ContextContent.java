@@ -139,7 +139,7 @@ final class ContextContent implements StoreContent {
                 .join();
     }
 
-    private static RequestContext contextOf(String user) {
+    static RequestContext contextOf(String user) {
         return RequestContext.of("user", user).with("tenant", "müller");
     }
 

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.muster.cassandra.CassandraServer;
 import dev.muster.cassandra.SharedCassandraServer;
+import dev.muster.runtime.upgrade.ReleasedStoresTest.AfterCrash;
+import dev.muster.runtime.upgrade.ReleasedStoresTest.WithArchives;
 import dev.muster.runtime.upgrade.ReleasedStoresTest.WithContexts;
 import dev.muster.runtime.upgrade.ReleasedStoresTest.WithErasures;
 import dev.muster.runtime.upgrade.ReleasedStoresTest.WithGraphs;
@@ -31,7 +33,7 @@ class ReleasedCassandraStoresTest {
     class CassandraOf9d59e53 extends ReleasedStoresTest.WithEntities {
         @Override
         StoreDatabase open(Path directory) throws IOException, InterruptedException {
-            CassandraDatabase database = cassandra("9d59e53");
+            CassandraDatabase database = cassandra("9d59e53-cassandra");
             database.applySchema();
             return database;
         }
@@ -41,7 +43,7 @@ class ReleasedCassandraStoresTest {
     class CassandraOfFa4e619f extends WithWork implements WithErasures {
         @Override
         StoreDatabase open(Path directory) throws IOException, InterruptedException {
-            return cassandra("fa4e619f");
+            return cassandra("fa4e619f-cassandra");
         }
     }
 
@@ -49,7 +51,7 @@ class ReleasedCassandraStoresTest {
     class CassandraOf1e402c5a extends WithGraphs implements WithErasures {
         @Override
         StoreDatabase open(Path directory) throws IOException, InterruptedException {
-            return cassandra("1e402c5a");
+            return cassandra("1e402c5a-cassandra");
         }
     }
 
@@ -57,7 +59,7 @@ class ReleasedCassandraStoresTest {
     class CassandraOfB0dbc0ff extends WithViews implements WithErasures {
         @Override
         StoreDatabase open(Path directory) throws IOException, InterruptedException {
-            return cassandraWithViews("b0dbc0ff", directory);
+            return cassandraWithViews("b0dbc0ff-cassandra", directory);
         }
     }
 
@@ -65,7 +67,7 @@ class ReleasedCassandraStoresTest {
     class CassandraOfD7d4f6ee extends WithSchedules implements WithErasures {
         @Override
         StoreDatabase open(Path directory) throws IOException, InterruptedException {
-            return cassandraWithViews("d7d4f6ee", directory);
+            return cassandraWithViews("d7d4f6ee-cassandra", directory);
         }
     }
 
@@ -73,7 +75,7 @@ class ReleasedCassandraStoresTest {
     class CassandraOf846288a6 extends WithContexts implements WithErasures {
         @Override
         StoreDatabase open(Path directory) throws IOException, InterruptedException {
-            return cassandraWithViews("846288a6", directory);
+            return cassandraWithViews("846288a6-cassandra", directory);
         }
     }
 
@@ -81,22 +83,62 @@ class ReleasedCassandraStoresTest {
     class CassandraOf439c92586 extends WithNotes implements WithErasures {
         @Override
         StoreDatabase open(Path directory) throws IOException, InterruptedException {
-            return cassandraWithViews("439c92586", directory);
+            return cassandraWithViews("439c92586-cassandra", directory);
         }
     }
 
-    private static CassandraDatabase cassandraWithViews(String commit, Path directory)
+    @Nested
+    class CassandraOfBd94942b2 extends WithArchives {
+        @Override
+        StoreDatabase open(Path directory) throws IOException, InterruptedException {
+            return cassandraWithViews("bd94942b2-cassandra", directory);
+        }
+    }
+
+    @Nested
+    class TableVersion2OfBd94942b2 extends WithArchives {
+        @Override
+        StoreDatabase open(Path directory) throws IOException, InterruptedException {
+            return cassandraWithViews("bd94942b2-cassandra2", directory);
+        }
+    }
+
+    @Nested
+    class CrashedCassandraOfBd94942b2 extends AfterCrash {
+        CrashedCassandraOfBd94942b2() {
+            super(CrashWriter.ANSWERING_MARK, CrashWriter.CHALLENGE_MARK);
+        }
+
+        @Override
+        StoreDatabase open(Path directory) throws IOException, InterruptedException {
+            return cassandra("bd94942b2-crashed-cassandra");
+        }
+    }
+
+    @Nested
+    class CrashedTableVersion2OfBd94942b2 extends AfterCrash {
+        CrashedTableVersion2OfBd94942b2() {
+            super(CrashWriter.ANSWERING_MARK, CrashWriter.CHALLENGE_MARK);
+        }
+
+        @Override
+        StoreDatabase open(Path directory) throws IOException, InterruptedException {
+            return cassandra("bd94942b2-crashed-cassandra2");
+        }
+    }
+
+    private static CassandraDatabase cassandraWithViews(String name, Path directory)
             throws IOException, InterruptedException {
-        String views = ReleasedStoresTest.restore(commit + "-cassandra-views.dump", directory);
-        CassandraDatabase database = cassandra(commit);
+        String views = ReleasedStoresTest.restore(name + "-views.dump", directory);
+        CassandraDatabase database = cassandra(name);
         database.useViewDatabase(views);
         return database;
     }
 
-    private static CassandraDatabase cassandra(String commit) throws IOException, InterruptedException {
+    private static CassandraDatabase cassandra(String name) throws IOException, InterruptedException {
         CassandraServer.findJavaIncompatibility().ifPresent(Assumptions::abort);
         String keyspace = "released_" + UUID.randomUUID().toString().substring(0, 8);
-        try (InputStream dump = ReleasedCassandraStoresTest.class.getResourceAsStream(commit + "-cassandra.cql")) {
+        try (InputStream dump = ReleasedCassandraStoresTest.class.getResourceAsStream(name + ".cql")) {
             return new CassandraDatabase(
                     SharedCassandraServer.findOrStart().address(),
                     keyspace,

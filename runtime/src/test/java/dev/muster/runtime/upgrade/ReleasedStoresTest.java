@@ -5,6 +5,7 @@ import static dev.muster.runtime.upgrade.StoreContent.PATIENCE;
 import static dev.muster.runtime.upgrade.StoreContent.ask;
 import static dev.muster.runtime.upgrade.WorkContent.awaitLines;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -26,17 +27,24 @@ import dev.muster.runtime.upgrade.ExistingClassContent.Account;
 import dev.muster.runtime.upgrade.ExistingClassContent.Club;
 import dev.muster.runtime.upgrade.ExistingClassContent.Customer;
 import dev.muster.runtime.upgrade.ExistingClassContent.Sensor;
+import dev.muster.runtime.upgrade.FolderContent.Handle;
+import dev.muster.runtime.upgrade.FolderContent.Place;
 import dev.muster.runtime.upgrade.GraphContent.Payroll;
 import dev.muster.runtime.upgrade.HeldShareContent.Mailbox;
+import dev.muster.runtime.upgrade.KeyContent.Audit;
 import dev.muster.runtime.upgrade.PlanContent.Trip;
 import dev.muster.runtime.upgrade.PlanContent.TripWithRequiredPlan;
 import dev.muster.runtime.upgrade.StoreDatabase.Entry;
+import dev.muster.runtime.upgrade.UndoContent.Order;
 import dev.muster.runtime.upgrade.ViewContent.Diary;
 import dev.muster.runtime.upgrade.ViewContent.Mailing;
 import dev.muster.runtime.upgrade.WorkContent.Booking;
 import dev.muster.runtime.upgrade.WorkContent.Notebook;
+import dev.muster.sharding.EntityException;
 import dev.muster.sharding.EntityType;
+import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.ProtocolTable;
+import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.WorkflowStatus;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,13 +52,16 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.apache.pekko.stream.javadsl.Sink;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -61,6 +72,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The current version opens a copy of each released store, finds all of its data, and finishes the work that was in
@@ -165,9 +178,50 @@ class ReleasedStoresTest {
         }
     }
 
-    @Test
-    void the_protocol_file_of_439c92586_admits_the_same_plan_only(@TempDir Path directory) throws IOException {
-        Path file = copy("439c92586-protocol.txt", directory);
+    @Nested
+    class SqliteOfBd94942b2 extends WithArchives {
+        @Override
+        StoreDatabase open(Path directory) throws IOException {
+            return sqlite("bd94942b2", directory);
+        }
+    }
+
+    @Nested
+    class PostgresqlOfBd94942b2 extends WithArchives {
+        @Override
+        StoreDatabase open(Path directory) throws IOException {
+            return postgresql("bd94942b2", directory);
+        }
+    }
+
+    @Nested
+    class CrashedSqliteOfBd94942b2 extends AfterCrash {
+        CrashedSqliteOfBd94942b2() {
+            super(CrashWriter.ANSWERING_MARK);
+        }
+
+        @Override
+        StoreDatabase open(Path directory) throws IOException {
+            return sqlite("bd94942b2-crashed", directory);
+        }
+    }
+
+    @Nested
+    class CrashedPostgresqlOfBd94942b2 extends AfterCrash {
+        CrashedPostgresqlOfBd94942b2() {
+            super(CrashWriter.ANSWERING_MARK, CrashWriter.CHALLENGE_MARK);
+        }
+
+        @Override
+        StoreDatabase open(Path directory) throws IOException {
+            return postgresql("bd94942b2-crashed", directory);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"439c92586", "bd94942b2"})
+    void a_protocol_file_admits_the_same_plan_only(String commit, @TempDir Path directory) throws IOException {
+        Path file = copy(commit + "-protocol.txt", directory);
         ProtocolTable changed =
                 ProtocolTable.of(List.of(EntityType.of(TripWithRequiredPlan.class, TripWithRequiredPlan::new)));
 
@@ -332,6 +386,21 @@ class ReleasedStoresTest {
         }
     }
 
+    abstract static class AfterCrash extends WithWork {
+        private final String[] marks;
+
+        AfterCrash(String... marks) {
+            this.marks = marks;
+        }
+
+        @Override
+        void register(Node.Builder builder) {
+            super.register(builder);
+            assertThat(database.formerMembers()).as("the stored record").contains(marks);
+            CrashWriter.atRecordedAddress(builder);
+        }
+    }
+
     abstract static class WithGraphs extends WithWork {
         final GraphContent graphs = new GraphContent(true);
 
@@ -469,7 +538,7 @@ class ReleasedStoresTest {
     }
 
     abstract static class WithContexts extends WithSchedules {
-        private final ContextContent contexts = new ContextContent(true);
+        final ContextContent contexts = new ContextContent(true);
         private final PlacementContent placement = new PlacementContent(true);
 
         @Override
@@ -673,6 +742,224 @@ class ReleasedStoresTest {
                     .filter(entry -> entry.persistenceId().matches("(Wallet|Gate)\\|main"))
                     .map(Entry::payload)
                     .toList();
+        }
+    }
+
+    /** The writer has checked that the store contains each form that these tests depend on. */
+    abstract static class WithArchives extends WithNotes implements WithErasures {
+        private FolderContent folders;
+        private KeyContent keys;
+        private PendingErasureContent erasures;
+        private List<Entry> viewPositionsAtStart;
+        private String settingsAtStart;
+        private Throwable refusalOfOtherCluster;
+
+        @Override
+        void register(Node.Builder builder) {
+            viewPositionsAtStart = database.viewPositions();
+            settingsAtStart = database.states().stream()
+                    .map(Entry::payload)
+                    .filter(state -> state.contains("hosted-by"))
+                    .findFirst()
+                    .orElseThrow();
+            super.register(builder);
+            folders = new FolderContent(true, database);
+            keys = new KeyContent(folders, database);
+            erasures = new PendingErasureContent(folders, database);
+            List.of(folders, keys, erasures, new UndoContent(false, database))
+                    .forEach(content -> content.register(builder));
+
+            Node.Builder other = Node.named("other");
+            database.configure(other);
+            new EntityContent().register(other);
+            other.consumer("audit", Ledger.class, event -> completedFuture(null));
+            refusalOfOtherCluster = catchThrowable(() -> other.start().close());
+        }
+
+        @ParameterizedTest
+        @EnumSource
+        void archived_keys_get_their_replies_also_after_the_next_write(Place place) {
+            Handle entity = folders.find(node, place, "archived");
+            assertArchivedReplies(entity);
+
+            entity.addOnce(RequestContext.empty(), "new");
+            entity.passivate();
+
+            assertArchivedReplies(entity);
+            assertThat(entity.lines()).hasSize(KeyContent.KEYS.size() + 1);
+        }
+
+        private static void assertArchivedReplies(Handle entity) {
+            assertThat(KeyContent.KEYS)
+                    .allSatisfy(key -> assertThat(entity.addOnce(RequestContext.empty(), key))
+                            .isEqualTo(KeyContent.KEYS.indexOf(key) + 1));
+        }
+
+        /** Java code has no principal, so only the stored context can tell the two callers apart. */
+        @ParameterizedTest
+        @EnumSource
+        void a_key_stays_bound_to_its_context_also_after_the_next_write(Place place)
+                throws IOException, InterruptedException {
+            Handle entity = folders.find(node, place, "called");
+            RequestContext other = RequestContext.of("user", "bob");
+            assertKeyReused(() -> entity.addOnce(other, KeyContent.OUTSIDE_KEY));
+
+            entity.note("new");
+            entity.passivate();
+
+            assertKeyReused(() -> entity.addOnce(other, KeyContent.OUTSIDE_KEY));
+            assertThat(entity.addOnce(RequestContext.empty(), KeyContent.OUTSIDE_KEY))
+                    .isEqualTo(1);
+            assertThat(KeyContent.addOverHttp(node, entity).body()).isEqualTo("1");
+        }
+
+        @Test
+        void a_fan_out_continues_with_the_contexts_and_the_keys_in_its_patch_log() {
+            GraphContent.ITEMS.stream()
+                    .filter(item -> item >= GraphContent.GATED_ITEM)
+                    .forEach(item -> contexts.awaitWorkOf("auditor", "item " + item));
+
+            assertThat(ask(node, Audit.class, "main", Audit.awaitResult()).plan())
+                    .isEqualTo(new Audit.Plan(GraphContent.ITEMS, 210, "signer"));
+            assertThat(keys.calledItems).isEmpty();
+            assertKeyReused(() -> KeyContent.startAudit(node, "stranger"));
+            assertKeyReused(() -> KeyContent.signAudit(node, "stranger"));
+            assertThat(KeyContent.startAudit(node, "auditor").step()).isEqualTo("check");
+        }
+
+        private static void assertKeyReused(ThrowingCallable request) {
+            assertThatThrownBy(request)
+                    .cause()
+                    .isInstanceOfSatisfying(
+                            EntityException.class,
+                            failure -> assertThat(failure.reason()).isEqualTo(FailureReason.KEY_REUSED));
+        }
+
+        @ParameterizedTest
+        @EnumSource
+        void a_pipe_that_an_activation_restarts_delivers_its_result(Place place) {
+            folders.find(node, place, "piping")
+                    .awaitLines(FolderContent.DOWNLOADING, "restarted", FolderContent.DOWNLOADED);
+        }
+
+        @ParameterizedTest
+        @EnumSource(names = {"JOURNAL", "STATE"})
+        void a_waiting_message_erases_its_receiver_without_repeating_its_ask(Place place) {
+            Handle entity = folders.find(node, place, "waiting");
+
+            entity.sender().awaitLines(FolderContent.ANSWERED);
+
+            assertThat(entity.lines()).isEmpty();
+            assertCountedOnce(entity);
+        }
+
+        @ParameterizedTest
+        @EnumSource(names = {"JOURNAL", "STATE"})
+        void a_waiting_reminder_erases_its_entity_without_repeating_its_ask(Place place) {
+            Handle entity = folders.find(node, place, "reminded");
+
+            entity.awaitLines();
+
+            assertCountedOnce(entity);
+        }
+
+        @ParameterizedTest
+        @EnumSource
+        void an_overtaken_erasure_is_refused(Place place) {
+            Handle entity = folders.find(node, place, "overtaken");
+
+            entity.sender().awaitLines("erasure-overtaken");
+
+            assertThat(entity.lines()).containsExactly("before", "after");
+            assertCountedOnce(entity);
+        }
+
+        private void assertCountedOnce(Handle entity) {
+            assertThat(ask(node, Score.class, entity.id, new Score.Count()))
+                    .as("the handler's increment and this one")
+                    .isEqualTo(2);
+        }
+
+        @ParameterizedTest
+        @EnumSource(names = {"JOURNAL", "STATE"})
+        void a_confirmed_erasure_finishes(Place place) {
+            Handle entity = folders.find(node, place, "confirmed");
+
+            entity.sender().awaitLines(FolderContent.ANSWERED);
+
+            assertThat(entity.lines()).isEmpty();
+        }
+
+        @ParameterizedTest
+        @EnumSource
+        void a_resent_message_does_not_erase_its_receiver_again(Place place) {
+            Handle entity = folders.find(node, place, "unacknowledged");
+
+            entity.sender().awaitLines(FolderContent.ANSWERED);
+
+            assertThat(entity.lines()).containsExactly("after");
+        }
+
+        @Test
+        void an_erased_entity_leaves_the_list_of_remembered_ones_without_a_request() {
+            await().atMost(PATIENCE)
+                    .until(() -> erasures.listEventsOfErasedLantern().isEmpty());
+
+            await().atMost(PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(erasures.litLanterns).containsExactly(PendingErasureContent.KEPT_LANTERN));
+        }
+
+        @Test
+        void a_revived_entity_recovers_from_the_snapshot_after_its_erasure() {
+            assertThat(folders.find(node, Place.SNAPSHOT, "revived").lines()).containsExactly("after");
+        }
+
+        /** Without the stored count, the events before the snapshot would count as one, and none would be deleted. */
+        @Test
+        void old_events_are_deleted_by_the_count_in_a_snapshot() {
+            Handle entity = folders.find(node, Place.SNAPSHOT, "counted");
+
+            IntStream.range(0, FolderContent.SNAPSHOT_EVERY).forEach(number -> entity.note("more"));
+
+            String persistenceId = "Folder|" + entity.id;
+            await().atMost(PATIENCE)
+                    .until(() -> !StoreDatabase.payloadsOf(persistenceId, database.events())
+                            .contains("oldest"));
+            assertThat(database.events())
+                    .filteredOn(event -> event.persistenceId().equals(persistenceId))
+                    .hasSizeGreaterThanOrEqualTo(FolderContent.KEPT_EVENTS);
+        }
+
+        @Test
+        void a_workflow_is_stuck_at_each_undo_that_it_has_lost() {
+            ask(node, Order.class, "main", Order.undo("canceled"));
+
+            UndoContent.awaitStatus(node, WorkflowStatus.Phase.STUCK, "ship");
+            ask(node, Order.class, "main", Order.skip("ship"));
+            UndoContent.awaitStatus(node, WorkflowStatus.Phase.STUCK, "pay");
+            ask(node, Order.class, "main", Order.skip("pay/card"));
+
+            awaitLines(node, "order", "reserve", "charge", "ship", "release");
+        }
+
+        @Test
+        void the_consumers_stay_with_the_cluster_that_owns_them() {
+            assertThat(settingsAtStart).contains("owned-by", "cluster-id");
+
+            assertThat(refusalOfOtherCluster)
+                    .isInstanceOf(StartFailure.class)
+                    .hasMessageContaining("belong to the cluster [released]");
+        }
+
+        /** The tests of {@link WithViews} show that the view recomputes its rows and follows new writes. */
+        @Test
+        void a_stored_view_has_the_hash_of_its_code() {
+            String prefix = Base64.getEncoder().encodeToString("muster-view-cod".getBytes(ISO_8859_1));
+
+            assertThat(viewPositionsAtStart)
+                    .singleElement()
+                    .satisfies(position -> assertThat(position.payload()).contains(" " + prefix));
         }
     }
 

@@ -1,5 +1,7 @@
 package dev.muster.runtime.upgrade;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.muster.runtime.Node;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -8,6 +10,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -27,6 +30,13 @@ final class SqlDatabase implements StoreDatabase {
             END $$;
             CREATE TRIGGER refuse BEFORE INSERT ON muster.event
             FOR EACH ROW EXECUTE FUNCTION public.refuse()""";
+
+    private static final String SQLITE_FILTER = """
+            CREATE TRIGGER filter_contents BEFORE INSERT ON event WHEN instr(NEW.payload, x'${hex}') > 0
+            BEGIN SELECT RAISE(ABORT, 'refused'); END""";
+    private static final String POSTGRESQL_FILTER = """
+            ALTER TABLE muster.event ADD CONSTRAINT filter_contents
+            CHECK (position(decode('${hex}', 'hex') IN body) = 0)""";
 
     private static final String SQLITE_INTERRUPTION = """
             CREATE TRIGGER interrupt BEFORE UPDATE OF previous ON event
@@ -73,6 +83,25 @@ final class SqlDatabase implements StoreDatabase {
     }
 
     @Override
+    public List<Entry> snapshots() {
+        return query("SELECT persistence_id, payload FROM snapshot", "SELECT id, body FROM muster.snapshot");
+    }
+
+    @Override
+    public List<Entry> viewPositions() {
+        return query(
+                "SELECT name, scan_position FROM view_table WHERE name IS NOT NULL",
+                "SELECT name, scan_position FROM muster_views.view_table WHERE name IS NOT NULL");
+    }
+
+    @Override
+    public String formerMembers() {
+        return StoreDatabase.payloadsOf(
+                StoreWriter.CLUSTER_NAME,
+                query("SELECT name, removed FROM cluster_record", "SELECT name, removed FROM muster.cluster_record"));
+    }
+
+    @Override
     public List<Entry> states() {
         return query(
                 "SELECT persistence_id, payload FROM state WHERE revision > 0 AND payload IS NOT NULL",
@@ -87,6 +116,17 @@ final class SqlDatabase implements StoreDatabase {
     @Override
     public void allowEvents() {
         execute("DROP TRIGGER refuse", "DROP FUNCTION public.refuse CASCADE");
+    }
+
+    @Override
+    public void refuseEventsContaining(String text) {
+        String hex = HexFormat.of().formatHex(text.getBytes(ISO_8859_1));
+        execute(SQLITE_FILTER.replace("${hex}", hex), POSTGRESQL_FILTER.replace("${hex}", hex));
+    }
+
+    @Override
+    public void allowAllContents() {
+        execute("DROP TRIGGER filter_contents", "ALTER TABLE muster.event DROP CONSTRAINT filter_contents");
     }
 
     @Override
