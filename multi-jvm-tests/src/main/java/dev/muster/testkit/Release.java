@@ -1,11 +1,14 @@
 package dev.muster.testkit;
 
 import dev.muster.crdt.Counters;
+import dev.muster.entities.foundation.observation.TurnObserver;
 import dev.muster.membership.Membership;
 import dev.muster.persistence.EventOffset;
 import dev.muster.runtime.Node;
 import dev.muster.sharding.Entity;
+import dev.muster.sharding.assembly.ShardingEngine;
 import dev.muster.testkit.classpath.ClassPathOverlay;
+import dev.muster.workflows.runner.RunnerEngine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -31,8 +34,15 @@ import java.util.stream.Collectors;
  */
 public final class Release {
     /** One class from each Muster module that a node uses. */
-    private static final List<Class<?>> MUSTER_MODULE_MARKERS =
-            List.of(Node.class, Entity.class, Membership.class, Counters.class, EventOffset.class);
+    private static final List<Class<?>> MUSTER_MODULE_MARKERS = List.of(
+            Node.class,
+            Entity.class,
+            TurnObserver.class,
+            RunnerEngine.class,
+            ShardingEngine.class,
+            Membership.class,
+            Counters.class,
+            EventOffset.class);
 
     private static final Release PRESENT = new Release(List.of());
     /** Caches overlays so that sources are compiled once per JVM instead of once per test. */

@@ -29,7 +29,8 @@ class CassandraRollingUpgradeIT {
     static void start() throws IOException, InterruptedException {
         OnCassandra.requireServer();
         OnCassandra.reachedAt(SharedCassandraServer.findOrStart().address());
-        FormerMuster.unpack(FormerMuster.PREVIOUS);
+        FormerMuster.unpack(FormerMuster.WITH_HELD_SHARES);
+        NewerMuster.unpack();
     }
 
     @Test
@@ -37,14 +38,13 @@ class CassandraRollingUpgradeIT {
             nodes = 3,
             entities = Ledger.class,
             setup = Remembered.class,
-            release = FormerMuster.PREVIOUS,
             jvmFlags = {
                 OnCassandra.MAKE_TABLES,
                 "-Dmuster.persistence.cassandra.keyspace=muster_rolls",
                 DowningFlags.LATE,
                 DowningFlags.PATIENT
             })
-    void the_previous_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+    void three_nodes_are_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
         new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history);
     }
 
@@ -53,10 +53,9 @@ class CassandraRollingUpgradeIT {
             nodes = 3,
             entities = Ledger.class,
             setup = OnCassandra.class,
-            release = FormerMuster.PREVIOUS,
+            release = FormerMuster.WITH_HELD_SHARES,
             jvmFlags = {OnCassandra.MAKE_TABLES, "-Dmuster.persistence.cassandra.keyspace=switches"})
-    void the_keyspace_switches_under_load_and_a_frozen_old_node_does_no_harm(Cluster cluster, History history)
-            throws Exception {
+    void an_old_keyspace_switches_under_load_after_a_full_stop(Cluster cluster, History history) throws Exception {
         cluster.awaitAllUp();
         List<String> upgrade = List.of(
                 "--apply",
@@ -64,33 +63,18 @@ class CassandraRollingUpgradeIT {
                 "switches",
                 "--servers",
                 SharedCassandraServer.findOrStart().address());
-        List<ClusterNode> upgraded = cluster.nodes("n1", "n2");
-        ClusterNode old = cluster.node("n3");
-        for (ClusterNode node : upgraded) {
-            node.stop();
-            node.restart(Release.present());
-            cluster.awaitAllUp();
+        try (Load load = Load.begin(history, cluster.nodes())) {
+            load.awaitAcknowledged(cluster, 200);
         }
-        try (Load load = Load.begin(history, upgraded)) {
+        assertThatThrownBy(() -> KeyspaceUpgrade.run(upgrade)).hasMessageContaining("earlier release of Muster");
+
+        UpgradeInFlightIT.upgrade(cluster, ClusterNode::stop);
+
+        try (Load load = Load.begin(history, cluster.nodes("n1", "n2"))) {
             load.awaitAcknowledged(cluster, 200);
-            assertThatThrownBy(() -> KeyspaceUpgrade.run(upgrade))
-                    .hasMessageContaining("earlier release of Muster: " + old.address() + " of [");
-            old.pause();
-            cluster.awaitUp(upgraded, Cluster.PATIENCE);
-            cluster.await("the keyspace is upgraded", Cluster.PATIENCE, () -> {
-                try {
-                    return KeyspaceUpgrade.run(upgrade).contains("fast fence");
-                } catch (InterruptedException interrupted) {
-                    Thread.currentThread().interrupt();
-                    return false;
-                }
-            });
+            assertThat(KeyspaceUpgrade.run(upgrade)).contains("fast fence");
             load.awaitAcknowledged(cluster, 200);
-            old.resume();
-            old.awaitTerminated(Cluster.PATIENCE);
-            old.kill();
-            old.restart(Release.present());
-            cluster.awaitAllUp();
+            UpgradeInFlightIT.replace(cluster, cluster.node("n3"), Release.present());
             load.awaitAcknowledged(cluster, 400);
         }
         Audit.requireValid(cluster, cluster.node("n1"), history);

@@ -27,9 +27,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The current code opens keyspaces that former releases created, and serves beside nodes of
- * {@link FormerMuster#PREVIOUS}. Only the former release may create tables, so these tests fail if the current
- * code needs a schema change.
+ * The current code opens keyspaces that former releases created. Only the former release may create tables, so these
+ * tests fail if the current code needs a schema change.
  */
 @Tag("slow")
 class CassandraUpgradeIT {
@@ -50,12 +49,17 @@ class CassandraUpgradeIT {
         FormerMuster.unpack(FormerMuster.WITH_WORKFLOWS);
         FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
-        Views.clear("cassandra_rolled", "cassandra_killed");
+        Views.clear("cassandra_stopped", "cassandra_killed", "cassandra_killed_previous");
         Files.deleteIfExists(KEYSPACE_CREATED);
         // A rerun must not find the data of the failed attempt.
         try (CqlSession session = OnCassandra.connect()) {
-            for (String keyspace :
-                    List.of("from_oldest", "from_latest", "from_schedules", "work_killed", "work_rolled")) {
+            for (String keyspace : List.of(
+                    "from_oldest",
+                    "from_latest",
+                    "from_schedules",
+                    "work_killed",
+                    "work_killed_previous",
+                    "work_stopped")) {
                 session.execute(SimpleStatement.newInstance("DROP KEYSPACE IF EXISTS " + keyspace)
                         .setTimeout(Cluster.PATIENCE));
             }
@@ -117,11 +121,24 @@ class CassandraUpgradeIT {
             nodes = 2,
             setup = Work.class,
             release = FormerMuster.PREVIOUS,
-            jvmFlags = {KEYSPACE + "work_rolled", VIEWS + "cassandra_rolled", DowningFlags.LATE, DowningFlags.PATIENT})
-    void consumers_see_every_event_while_former_nodes_serve_beside_current_ones(Cluster cluster) throws IOException {
+            jvmFlags = {KEYSPACE + "work_stopped", VIEWS + "cassandra_stopped", DowningFlags.LATE, DowningFlags.PATIENT
+            })
+    void work_in_flight_finishes_once_after_a_full_stop(Cluster cluster) throws IOException {
         forbidSchemaChanges(cluster);
 
-        UpgradeInFlightIT.requireFinishedAfterRollingUpgrade(cluster, Repeats.LAST_WRITE_OF_EACH_ENTITY);
+        UpgradeInFlightIT.requireFinishedAfterStop(cluster, Repeats.LAST_WRITE_OF_EACH_ENTITY);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 1,
+            setup = Work.class,
+            release = FormerMuster.PREVIOUS,
+            jvmFlags = {KEYSPACE + "work_killed_previous", VIEWS + "cassandra_killed_previous"})
+    void work_in_flight_finishes_once_after_the_previous_release_is_killed(Cluster cluster) throws IOException {
+        forbidSchemaChanges(cluster);
+
+        UpgradeInFlightIT.requireFinishedAfterKill(cluster, Repeats.LAST_WRITE_OF_EACH_ENTITY);
     }
 
     private static void requireOpensWhole(Cluster cluster) throws IOException {

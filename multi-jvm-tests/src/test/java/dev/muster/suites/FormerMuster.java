@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -51,13 +50,21 @@ final class FormerMuster {
     /** A commit never changes, so all checkouts share its jar, like those of their dependencies. */
     private static final Path CACHE = Path.of(System.getProperty("user.home"), ".m2", "muster-releases");
 
-    private static final List<String> SOURCES = List.of(
-            "membership/src/main", "sharding/src/main", "crdt/src/main", "persistence/src/main", "runtime/src/main");
-    private static final Pattern FILE = Pattern.compile("\\w+/src/main/(?:java|resources)/(.*[^/])");
+    /** The modules that a node uses. Earlier releases lack some of them. */
+    private static final List<String> MODULES =
+            List.of("membership", "entity-api", "entities", "workflows", "sharding", "crdt", "persistence", "runtime");
+
+    private static final Pattern FILE =
+            Pattern.compile("(?:" + String.join("|", MODULES) + ")/src/main/(?:java|resources)/(.*[^/])");
     private static final String SETTINGS = "reference.conf";
 
-    /** Protobuf is optional, and these tests run without it, so a release is compiled against the current class. */
-    private static final String NEEDS_PROTOBUF = "/ProtobufConverter.java";
+    /**
+     * Protobuf is optional, and these tests run without it. The classes that need it are never loaded, so they are compiled
+     * against Pekko's copy.
+     */
+    private static final String PROTOBUF_IMPORT = "import com.google.protobuf.";
+
+    private static final String SHADED_PROTOBUF_IMPORT = "import org.apache.pekko.protobufv3.internal.";
 
     private FormerMuster() {}
 
@@ -94,15 +101,14 @@ final class FormerMuster {
                 .filter(name -> name.endsWith(".jar") && !name.startsWith("muster-"))
                 .sorted()
                 .toList();
-        return ContentHash.of(
-                List.of(Runtime.version().feature(), libraries, SOURCES, FILE).toString());
+        return ContentHash.of(List.of(Runtime.version().feature(), libraries, FILE, SHADED_PROTOBUF_IMPORT)
+                .toString());
     }
 
     private static void extractSources(String commit, Path folder) throws IOException, InterruptedException {
         Path archive = folder.resolveSibling(commit + ".zip");
         List<String> command =
-                new ArrayList<>(List.of("git", "-C", "..", "archive", "--format=zip", "--output=" + archive, commit));
-        command.addAll(SOURCES);
+                List.of("git", "-C", "..", "archive", "--format=zip", "--output=" + archive, commit, "*/src/main/*");
         Process git = start(command, commit);
         String said = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (git.waitFor() != 0) {
@@ -126,7 +132,7 @@ final class FormerMuster {
         try (ZipFile zip = new ZipFile(archive.toFile())) {
             for (ZipEntry entry : zip.stream().toList()) {
                 Matcher file = FILE.matcher(entry.getName());
-                if (!file.matches() || entry.getName().endsWith(NEEDS_PROTOBUF)) {
+                if (!file.matches()) {
                     continue;
                 }
                 byte[] content = zip.getInputStream(entry).readAllBytes();
@@ -135,10 +141,16 @@ final class FormerMuster {
                 } else {
                     Path target = folder.resolve(file.group(1));
                     Files.createDirectories(target.getParent());
-                    Files.write(target, content);
+                    Files.write(target, entry.getName().endsWith(".java") ? withShadedProtobuf(content) : content);
                 }
             }
         }
         Files.writeString(folder.resolve(SETTINGS), settings);
+    }
+
+    private static byte[] withShadedProtobuf(byte[] source) {
+        return new String(source, StandardCharsets.UTF_8)
+                .replace(PROTOBUF_IMPORT, SHADED_PROTOBUF_IMPORT)
+                .getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -8,7 +8,6 @@ import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.FaultInForce;
-import dev.muster.testkit.Release;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -18,7 +17,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,32 +51,6 @@ class HandOverIT {
             long[] sums = writeThroughPartition(cluster, isolated, primary::pause);
             assertThat(isolated.log()).content().contains("unacknowledged replicated writes in the directory");
             primary.resume();
-
-            cluster.recover();
-
-            requireSums(cluster, sums);
-        }
-    }
-
-    @Nested
-    class DuringAnUpgrade {
-        @BeforeAll
-        static void unpack() throws IOException, InterruptedException {
-            FormerMuster.unpack(FormerMuster.PREVIOUS);
-        }
-
-        /** The remaining members run the previous release, and merge a hand-over of the current one. */
-        @Test
-        @ClusterTest(
-                release = FormerMuster.PREVIOUS,
-                faults = FaultKind.PARTITION,
-                jvmFlags = {LINGER, DURABLE})
-        void the_writes_of_a_new_node_count_beside_old_ones(Cluster cluster) {
-            cluster.awaitAllUp();
-            ClusterNode upgraded = cluster.node("n3");
-            upgraded.stop();
-            upgraded.restart(Release.present());
-            long[] sums = writeThroughPartition(cluster, upgraded, () -> {});
 
             cluster.recover();
 

@@ -5,15 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
-import dev.muster.testkit.Release;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -44,7 +39,7 @@ class MessageOrderIT {
     @Test
     @Tag("chaos")
     void per_sender_order_holds_while_a_node_joins_and_leaves(Cluster cluster) throws InterruptedException {
-        tellAndCheck(cluster, () -> joinAndLeave(cluster, Release.present()));
+        tellAndCheck(cluster, () -> joinAndLeave(cluster));
     }
 
     @Test
@@ -66,35 +61,8 @@ class MessageOrderIT {
         });
     }
 
-    @Nested
-    class BesidePreviousRelease {
-        @BeforeAll
-        static void unpack() throws IOException, InterruptedException {
-            FormerMuster.unpack(FormerMuster.PREVIOUS);
-        }
-
-        @Test
-        @Tag("slow")
-        @ClusterTest(
-                nodes = 2,
-                setup = PassivatingTapesSetup.class,
-                release = FormerMuster.PREVIOUS,
-                jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-        void a_current_node_joins_and_leaves_nodes_of_the_previous_release(Cluster cluster)
-                throws InterruptedException {
-            tellAndCheck(cluster, () -> joinAndLeave(cluster, Release.present()));
-        }
-
-        @Test
-        @Tag("slow")
-        void a_node_of_the_previous_release_joins_and_leaves_current_nodes(Cluster cluster)
-                throws InterruptedException {
-            tellAndCheck(cluster, () -> joinAndLeave(cluster, Release.of(Path.of(FormerMuster.PREVIOUS))));
-        }
-    }
-
-    private static void joinAndLeave(Cluster cluster, Release release) {
-        ClusterNode third = cluster.start(release);
+    private static void joinAndLeave(Cluster cluster) {
+        ClusterNode third = cluster.start();
         cluster.awaitAllUp();
         cluster.await(
                 "the third node has messages to deliver",

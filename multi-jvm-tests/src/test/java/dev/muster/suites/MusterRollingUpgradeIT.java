@@ -11,7 +11,7 @@ import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.Release;
 import dev.muster.testkit.history.History;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -21,43 +21,78 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests a rolling upgrade from the previous Muster release to the current one, and a rollback, on the same store. Wire
- * frames, tables and settings must all be compatible.
+ * Tests a rolling upgrade from the current release to a {@link NewerMuster}, and a rollback. Each frame and each stored
+ * record of the newer nodes has an optional extension that the current ones do not know.
  */
+@Tag("extended")
 class MusterRollingUpgradeIT {
-    private static final List<String> NAMES = List.of("n1", "n2", "n3");
+    private static final String VIEWS = "newer_rolled";
 
     private final List<String> marks = new ArrayList<>();
 
     @BeforeAll
-    static void unpack() throws IOException, InterruptedException {
-        FormerMuster.unpack(FormerMuster.PREVIOUS);
+    static void unpack() throws IOException {
+        NewerMuster.unpack();
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 2,
+            entities = Ledger.class,
+            setup = Visits.Remembered.class,
+            jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
+    void two_nodes_are_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+        requireRollsBothWays(cluster, history);
     }
 
     @Nested
-    class OnSqlite implements FromPrevious {}
+    @Tag("slow")
+    class OnSqlite implements OnEachStore {}
 
     @Nested
-    class OnPostgresql extends PostgresqlFixture implements FromPrevious {}
+    @Tag("slow")
+    class OnPostgresql extends PostgresqlFixture implements OnEachStore {}
 
-    interface FromPrevious {
+    interface OnEachStore {
+        @BeforeAll
+        static void clearViews() throws IOException, SQLException {
+            Views.clear(VIEWS);
+        }
+
         @Test
-        @Tag("slow")
+        @ClusterTest(
+                nodes = 2,
+                setup = WorkInFlight.Setup.class,
+                jvmFlags = {"-D" + Views.NAME + "=" + VIEWS, DowningFlags.LATE, DowningFlags.PATIENT})
+        default void work_in_flight_finishes_once_after_a_half_done_upgrade_is_rolled_back(Cluster cluster) {
+            cluster.awaitAllUp();
+            ClusterNode n1 = cluster.node("n1");
+            ClusterNode n2 = cluster.node("n2");
+            WorkInFlight work = new WorkInFlight(cluster, WorkInFlight.Repeats.NONE);
+            work.add(n1);
+            UpgradeInFlightIT.replace(cluster, n2, NewerMuster.release());
+            long newerToken = UpgradeInFlightIT.acquireLock(n2);
+            work.add(n2);
+
+            UpgradeInFlightIT.replace(cluster, n2, Release.present());
+
+            work.finish(n1);
+            assertThat(UpgradeInFlightIT.acquireLock(n1)).isGreaterThan(newerToken);
+        }
+
+        @Test
         @ClusterTest(
                 nodes = 3,
                 entities = Ledger.class,
                 setup = Visits.Remembered.class,
-                release = FormerMuster.PREVIOUS,
                 jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-        default void the_previous_release_is_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
+        default void three_nodes_are_upgraded_and_rolled_back_under_load(Cluster cluster, History history) {
             new MusterRollingUpgradeIT().requireRollsBothWays(cluster, history);
         }
 
         @Test
-        @Tag("slow")
         @ClusterTest(
                 nodes = 3,
-                release = FormerMuster.PREVIOUS,
                 jvmFlags = {BusyWriter.DURABLE_KEYS, DowningFlags.LATE, DowningFlags.PATIENT})
         default void replicated_data_stays_exact_through_an_upgrade_under_steady_writes(Cluster cluster) {
             cluster.awaitAllUp();
@@ -66,7 +101,7 @@ class MusterRollingUpgradeIT {
 
             for (ClusterNode node : sortLowestAddressLast(cluster)) {
                 writes.stopOn(node);
-                UpgradeInFlightIT.replace(cluster, node, Release.present());
+                UpgradeInFlightIT.replace(cluster, node, NewerMuster.release());
                 writes.startOn(node);
                 writes.requireStoredWhileWriting();
             }
@@ -75,7 +110,7 @@ class MusterRollingUpgradeIT {
         }
     }
 
-    /** The lowest address writes the durable keys, so the previous release does that until the last step. */
+    /** The lowest address writes the durable keys, so the current release does that until the last step. */
     private static List<ClusterNode> sortLowestAddressLast(Cluster cluster) {
         return cluster.nodes().stream()
                 .sorted(Comparator.comparing(MusterRollingUpgradeIT::contactPointOf)
@@ -89,9 +124,7 @@ class MusterRollingUpgradeIT {
         return new ContactPoint(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
     }
 
-    /**
-     * Upgrades each node from the previous release, on which it started, to the current one, and then rolls each back.
-     */
+    /** Upgrades each node from the current release, on which it started, to the newer one, and then rolls each back. */
     void requireRollsBothWays(Cluster cluster, History history) {
         cluster.awaitAllUp();
         cluster.nodes().forEach(node -> mark(node, "first"));
@@ -99,10 +132,10 @@ class MusterRollingUpgradeIT {
             load.awaitAcknowledged(cluster, 100);
 
             for (ClusterNode node : cluster.nodes()) {
-                replace(cluster, load, node, Release.present());
+                replace(cluster, load, node, NewerMuster.release());
                 node.run(member -> AlwaysOnTracer.on(member));
             }
-            cluster.nodes().forEach(node -> replace(cluster, load, node, Release.of(Path.of(FormerMuster.PREVIOUS))));
+            cluster.nodes().forEach(node -> replace(cluster, load, node, Release.present()));
 
             cluster.note(load.toString());
             Audit.requireAnswered(load);
@@ -121,7 +154,8 @@ class MusterRollingUpgradeIT {
         load.use(cluster.nodes());
         load.awaitAcknowledged(cluster, 50);
         List<String> expected = List.copyOf(marks);
-        cluster.awaitOnAll("all marks are seen: " + expected, member -> ReplicatedMarkers.has(member, expected, NAMES));
+        List<String> names = cluster.nodes().stream().map(ClusterNode::name).toList();
+        cluster.awaitOnAll("all marks are seen: " + expected, member -> ReplicatedMarkers.has(member, expected, names));
         requireEventsOfAll(node);
     }
 

@@ -3,14 +3,13 @@ package dev.muster.suites;
 import dev.muster.testkit.Cluster;
 import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
-import dev.muster.testkit.Release;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Rolls between this build and the previous release of Muster. {@link Purchases} has the checks. */
+/** Upgrades the previous release of Muster while calls wait for a rate limit. {@link Purchases} has the checks. */
 @Tag("slow")
 class RateLimitUpgradeIT {
     private static final String PROVIDER = "-D" + ProviderLog.NAME + "=";
@@ -18,6 +17,7 @@ class RateLimitUpgradeIT {
     @BeforeAll
     static void prepare() throws IOException, InterruptedException {
         ProviderLog.clear("upgraded");
+        ProviderLog.clear("upgraded_killed");
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -27,22 +27,29 @@ class RateLimitUpgradeIT {
             setup = Purchase.Setup.class,
             release = FormerMuster.PREVIOUS,
             jvmFlags = {PROVIDER + "upgraded", DowningFlags.LATE, DowningFlags.PATIENT})
-    void a_limit_holds_through_a_rollback_and_an_upgrade(Cluster cluster) {
+    void a_limit_holds_through_a_full_stop(Cluster cluster) {
+        requireLimitKept(cluster, "upgraded", ClusterNode::stop);
+    }
+
+    @Test
+    @ClusterTest(
+            nodes = 1,
+            setup = Purchase.Setup.class,
+            release = FormerMuster.PREVIOUS,
+            jvmFlags = PROVIDER + "upgraded_killed")
+    void a_limit_holds_through_an_upgrade_after_a_crash(Cluster cluster) {
+        requireLimitKept(cluster, "upgraded_killed", ClusterNode::kill);
+    }
+
+    private static void requireLimitKept(Cluster cluster, String logName, Consumer<ClusterNode> end) {
         cluster.awaitAllUp();
-        Purchases purchases = new Purchases(cluster, "upgraded");
-        ClusterNode n1 = cluster.node("n1");
-        ClusterNode n2 = cluster.node("n2");
+        Purchases purchases = new Purchases(cluster, logName);
+        ClusterNode client = cluster.node("n1");
+        purchases.add(client);
 
-        UpgradeInFlightIT.replace(cluster, n2, Release.present());
-        purchases.add(n2);
-        purchases.add(n1);
-        UpgradeInFlightIT.replace(cluster, n2, Release.of(Path.of(FormerMuster.PREVIOUS)));
-        purchases.awaitAllFinished(n1);
-        UpgradeInFlightIT.replace(cluster, n2, Release.present());
-        purchases.add(n2);
-        UpgradeInFlightIT.replace(cluster, n1, Release.present());
+        UpgradeInFlightIT.upgrade(cluster, end);
 
-        purchases.awaitAllFinished(n1);
+        purchases.awaitAllFinished(client);
         purchases.requireLimitKept(5);
     }
 }

@@ -41,6 +41,7 @@ class UpgradeAfterCrashIT {
         FormerMuster.unpack(FormerMuster.WITH_VIEWS);
         FormerMuster.unpack(FormerMuster.WITH_SCHEDULES);
         FormerMuster.unpack(FormerMuster.WITH_CONTEXTS);
+        FormerMuster.unpack(FormerMuster.WITH_HELD_SHARES);
         FormerMuster.unpack(FormerMuster.PREVIOUS);
     }
 
@@ -89,6 +90,18 @@ class UpgradeAfterCrashIT {
         @ClusterTest(nodes = 3, entities = Counter.class, setup = Setup.class, release = FormerMuster.WITH_CONTEXTS)
         default void the_store_of_the_release_with_contexts_opens_at_a_new_address(Cluster cluster) {
             requireRecovered(cluster, () -> cluster.start(Release.present()));
+        }
+
+        @Test
+        @ClusterTest(nodes = 3, entities = Counter.class, setup = Setup.class, release = FormerMuster.WITH_HELD_SHARES)
+        default void the_store_of_the_release_with_held_shares_opens_at_a_new_address(Cluster cluster) {
+            requireRecovered(cluster, () -> cluster.start(Release.present()));
+        }
+
+        @Test
+        @ClusterTest(nodes = 3, entities = Counter.class, setup = Setup.class, release = FormerMuster.PREVIOUS)
+        default void the_store_of_the_previous_release_opens_at_the_same_addresses(Cluster cluster) {
+            requireRecovered(cluster, () -> cluster.nodes().forEach(node -> node.restart(Release.present())));
         }
 
         @Test

@@ -8,43 +8,22 @@ import dev.muster.testkit.ClusterNode;
 import dev.muster.testkit.ClusterTest;
 import dev.muster.testkit.Release;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Messages, reminders, workflows, consumer offsets and locks survive an upgrade of Muster while they are in flight. Only
- * {@link FormerMuster#PREVIOUS} is upgraded node by node.
+ * Messages, reminders, workflows, consumer offsets and locks survive an upgrade of Muster while they are in flight. The
+ * upgrade is a full stop, after a graceful stop or a crash.
  */
 @Tag("extended")
 class UpgradeInFlightIT {
     private static final String VIEWS = "-D" + Views.NAME + "=";
 
     private static final String LOCK = "bills";
-
-    static void requireFinishedAfterRollingUpgrade(Cluster cluster, Repeats repeats) {
-        cluster.awaitAllUp();
-        ClusterNode n1 = cluster.node("n1");
-        ClusterNode n2 = cluster.node("n2");
-        WorkInFlight work = new WorkInFlight(cluster, repeats);
-        long formerToken = acquireLock(n1);
-        work.add(n1);
-
-        replace(cluster, n2, Release.present());
-        work.add(n2);
-        assertThat(n2.<Boolean>call(node -> node.locks().tryAcquire(LOCK).isPresent()))
-                .as("the lock is free although a node of the former release holds it")
-                .isFalse();
-        // From here on, the present release finishes the work that it hosts or takes over.
-        n2.run(node -> Gate.open());
-        replace(cluster, n1, Release.present());
-
-        work.finish(n2);
-        assertThat(acquireLock(n2)).isGreaterThan(formerToken);
-    }
 
     @Nested
     @Tag("slow")
@@ -67,34 +46,24 @@ class UpgradeInFlightIT {
     }
 
     static void requireFinishedAfterKill(Cluster cluster, Repeats repeats) {
+        requireFinished(cluster, repeats, ClusterNode::kill);
+    }
+
+    static void requireFinishedAfterStop(Cluster cluster, Repeats repeats) {
+        requireFinished(cluster, repeats, ClusterNode::stop);
+    }
+
+    private static void requireFinished(Cluster cluster, Repeats repeats, Consumer<ClusterNode> end) {
         cluster.awaitAllUp();
         ClusterNode node = cluster.node("n1");
         WorkInFlight work = new WorkInFlight(cluster, repeats);
         long formerToken = acquireLock(node);
         work.add(node);
 
-        node.kill();
-        node.restart(Release.present());
-        cluster.awaitAllUp();
+        upgrade(cluster, end);
 
         work.finish(node);
         assertThat(acquireLock(node)).isGreaterThan(formerToken);
-    }
-
-    private static void requireFinishedAfterRollback(Cluster cluster) {
-        cluster.awaitAllUp();
-        ClusterNode n1 = cluster.node("n1");
-        ClusterNode n2 = cluster.node("n2");
-        WorkInFlight work = new WorkInFlight(cluster, Repeats.NONE);
-        work.add(n1);
-        replace(cluster, n2, Release.present());
-        long presentToken = acquireLock(n2);
-        work.add(n2);
-
-        replace(cluster, n2, Release.of(Path.of(FormerMuster.PREVIOUS)));
-
-        work.finish(n1);
-        assertThat(acquireLock(n1)).isGreaterThan(presentToken);
     }
 
     @Nested
@@ -107,19 +76,18 @@ class UpgradeInFlightIT {
     interface OnEachStore {
         @BeforeAll
         static void prepareStore() throws IOException, InterruptedException, SQLException {
-            Views.clear("rolled", "killed", "rolled_back");
-
+            Views.clear("stopped", "killed");
             FormerMuster.unpack(FormerMuster.PREVIOUS);
         }
 
         @Test
         @ClusterTest(
-                nodes = 2,
+                nodes = 1,
                 setup = WorkInFlight.Setup.class,
                 release = FormerMuster.PREVIOUS,
-                jvmFlags = {VIEWS + "rolled", DowningFlags.LATE, DowningFlags.PATIENT})
-        default void work_in_flight_finishes_once_after_a_rolling_upgrade(Cluster cluster) {
-            requireFinishedAfterRollingUpgrade(cluster, Repeats.NONE);
+                jvmFlags = VIEWS + "stopped")
+        default void work_in_flight_finishes_once_after_a_full_stop(Cluster cluster) {
+            requireFinishedAfterStop(cluster, Repeats.NONE);
         }
 
         @Test
@@ -131,17 +99,6 @@ class UpgradeInFlightIT {
                 jvmFlags = VIEWS + "killed")
         default void work_in_flight_finishes_once_from_the_store_of_a_killed_cluster(Cluster cluster) {
             requireFinishedAfterKill(cluster, Repeats.NONE);
-        }
-
-        @Test
-        @Tag("slow")
-        @ClusterTest(
-                nodes = 2,
-                setup = WorkInFlight.Setup.class,
-                release = FormerMuster.PREVIOUS,
-                jvmFlags = {VIEWS + "rolled_back", DowningFlags.LATE, DowningFlags.PATIENT})
-        default void work_in_flight_finishes_once_after_a_half_done_upgrade_is_rolled_back(Cluster cluster) {
-            requireFinishedAfterRollback(cluster);
         }
     }
 
@@ -183,6 +140,13 @@ class UpgradeInFlightIT {
         default void work_in_flight_finishes_once_from_the_store_of_the_killed_release_with_contexts(Cluster cluster) {
             requireFinishedAfterKill(cluster, Repeats.NONE);
         }
+    }
+
+    /** Ends all nodes, and starts them with the current release. */
+    static void upgrade(Cluster cluster, Consumer<ClusterNode> end) {
+        cluster.nodes().forEach(end);
+        cluster.nodes().forEach(node -> node.restart(Release.present()));
+        cluster.awaitAllUp();
     }
 
     static void replace(Cluster cluster, ClusterNode node, Release release) {

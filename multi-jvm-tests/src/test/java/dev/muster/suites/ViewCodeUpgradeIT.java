@@ -48,7 +48,7 @@ class ViewCodeUpgradeIT {
             setup = Setup.class,
             release = ListingEdition.FORMER,
             jvmFlags = {DowningFlags.LATE, DowningFlags.PATIENT})
-    void rows_follow_the_code_through_a_rollout_and_a_visit_to_the_previous_muster(Cluster cluster) {
+    void rows_follow_the_code_through_a_rollout_and_a_rollback(Cluster cluster) {
         cluster.awaitAllUp();
         ClusterNode client = cluster.node("n1");
         fill(client, RACKS);
@@ -57,17 +57,28 @@ class ViewCodeUpgradeIT {
         rollOut(cluster, Release.present());
         awaitRows(cluster, 2, RACKS);
 
-        rollOut(cluster, Release.of(Path.of(ListingEdition.FORMER), Path.of(FormerMuster.PREVIOUS)));
-        fill(client, 10);
-        awaitRows(cluster, 1, 10);
+        rollOut(cluster, Release.of(Path.of(ListingEdition.FORMER)));
+        awaitRows(cluster, 1, RACKS);
         assertThat(client.<Long>call(node -> node.view(RACK_ROWS)
                         .status()
                         .toCompletableFuture()
                         .join()
                         .failedEntities()))
                 .isZero();
+    }
 
-        rollOut(cluster, Release.present());
+    @Test
+    @ClusterTest(
+            nodes = 1,
+            setup = Setup.class,
+            release = {ListingEdition.FORMER, FormerMuster.PREVIOUS})
+    void rows_follow_the_code_through_an_upgrade_of_muster(Cluster cluster) {
+        cluster.awaitAllUp();
+        fill(cluster.node("n1"), RACKS);
+        awaitRows(cluster, 1, RACKS);
+
+        UpgradeInFlightIT.upgrade(cluster, ClusterNode::stop);
+
         awaitRows(cluster, 2, RACKS);
         awaitRows(cluster, 1, 0);
     }
