@@ -47,18 +47,9 @@ public final class RequestContext {
 
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final String INCIDENTAL_KEYS = "muster.incidental";
-    private static final String NOT_FOR_THREADS =
-            "a request context cannot be set for a thread, which also runs the callbacks of other users; pass it to"
-                    + " withContext(...) on each reference, feed or view query";
     private static final RequestContext EMPTY = new RequestContext(new TreeMap<>());
 
     private final SortedMap<String, String> entries;
-
-    /** The result type of {@link #makeCurrent}. */
-    public interface Scope extends AutoCloseable {
-        @Override
-        void close();
-    }
 
     private RequestContext(SortedMap<String, String> entries) {
         this.entries = Collections.unmodifiableSortedMap(entries);
@@ -182,28 +173,6 @@ public final class RequestContext {
         } finally {
             CurrentContext.replace(previous);
         }
-    }
-
-    /**
-     * Always throws, because a thread also runs the callbacks of other users.
-     *
-     * @deprecated Send through a reference from {@link EntityRef#withContext}.
-     */
-    @Deprecated
-    @SuppressWarnings("DoNotCallSuggester") // The exception gives the remedy.
-    public <T extends @Nullable Object> T call(Supplier<T> code) {
-        throw new UnsupportedOperationException(NOT_FOR_THREADS);
-    }
-
-    /**
-     * Always throws, like {@link #call}.
-     *
-     * @deprecated Send through a reference from {@link EntityRef#withContext}.
-     */
-    @Deprecated
-    @SuppressWarnings("DoNotCallSuggester") // The exception gives the remedy.
-    public Scope makeCurrent() {
-        throw new UnsupportedOperationException(NOT_FOR_THREADS);
     }
 
     /** Checks the form of a key, and returns it. */

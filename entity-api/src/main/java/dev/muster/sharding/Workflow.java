@@ -146,8 +146,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
     /**
      * Reports that an attempt to call an external service has ended. A success or rejection is not part of this
      * request, but is passed through the node's {@code StepResults}. If there is neither a failure nor a result, the
-     * request has come from a rate limit, and the step looks at its permit or asks for one. Earlier versions of Muster
-     * ignore it then.
+     * request has come from a rate limit, and the step looks at its permit or asks for one.
      *
      * @param tag identifies the step or branch that made the call; empty if a rate limit wakes all that wait
      * @param before the step's failure count when the attempt began

@@ -1,5 +1,6 @@
 package dev.muster.entities.archive;
 
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.Pure;
@@ -14,9 +15,10 @@ import java.util.List;
 @Pure
 final class IndexBlock {
     static final int MAX_KEYS = 8192;
-    static final IndexBlock EMPTY = new IndexBlock(0, Long.MIN_VALUE, Long.MIN_VALUE, new long[0], new long[0]);
+    static final IndexBlock EMPTY =
+            new IndexBlock(0, Long.MIN_VALUE, Long.MIN_VALUE, new long[0], new long[0], Extensions.NONE);
 
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
     private static final long POSITION_MASK = 0xFFFF;
     private static final int MAX_EARLIER_BLOCKS = 1_000_000;
 
@@ -26,6 +28,9 @@ final class IndexBlock {
     private final long[] segments;
     private final long[] keys;
 
+    /** The extensions of a newer release, which pass to the block that replaces this one. */
+    private final Extensions skipped;
+
     /** A block, and the numbers of the blocks that preceded it when it was written, oldest first. */
     record Stored(IndexBlock block, List<Long> earlierBlocks) {}
 
@@ -33,12 +38,18 @@ final class IndexBlock {
     record SegmentKeys(long number, List<Long> hashes, long latestFirstTriedMillis, long latestRepliedAtMillis) {}
 
     private IndexBlock(
-            long number, long latestFirstTriedMillis, long latestRepliedAtMillis, long[] segments, long[] keys) {
+            long number,
+            long latestFirstTriedMillis,
+            long latestRepliedAtMillis,
+            long[] segments,
+            long[] keys,
+            Extensions skipped) {
         this.number = number;
         this.latestFirstTriedMillis = latestFirstTriedMillis;
         this.latestRepliedAtMillis = latestRepliedAtMillis;
         this.segments = segments;
         this.keys = keys;
+        this.skipped = skipped;
     }
 
     long number() {
@@ -81,7 +92,7 @@ final class IndexBlock {
             repliedAtMillis = Math.max(repliedAtMillis, segment.latestRepliedAtMillis());
         }
         Arrays.sort(newKeys);
-        return new IndexBlock(newNumber, firstTriedMillis, repliedAtMillis, allSegments, merge(keys, newKeys));
+        return new IndexBlock(newNumber, firstTriedMillis, repliedAtMillis, allSegments, merge(keys, newKeys), skipped);
     }
 
     private static long[] merge(long[] left, long[] right) {
@@ -106,18 +117,26 @@ final class IndexBlock {
     byte[] encode(List<Long> earlierBlocks) {
         FrameWriter out = new FrameWriter(VERSION).writeVarint(earlierBlocks.size());
         earlierBlocks.forEach(out::writeFixed64);
-        return out.writeZigzag(latestFirstTriedMillis)
+        out.writeZigzag(latestFirstTriedMillis)
                 .writeZigzag(latestRepliedAtMillis)
                 .writeBytes(toBytes(segments))
-                .writeBytes(toBytes(keys))
-                .toBytes();
+                .writeBytes(toBytes(keys));
+        skipped.write(out);
+        return out.toBytes();
     }
 
     static Stored decode(long number, byte[] bytes) {
         FrameReader in = new FrameReader(bytes, VERSION);
         List<Long> earlierBlocks = in.readList(MAX_EARLIER_BLOCKS, Long.BYTES, FrameReader::readFixed64);
         return new Stored(
-                new IndexBlock(number, in.readZigzag(), in.readZigzag(), readLongs(in), readLongs(in)), earlierBlocks);
+                new IndexBlock(
+                        number,
+                        in.readZigzag(),
+                        in.readZigzag(),
+                        readLongs(in),
+                        readLongs(in),
+                        in.version() == 1 ? Extensions.NONE : Extensions.read(in, 0)),
+                earlierBlocks);
     }
 
     private static byte[] toBytes(long[] values) {

@@ -2,6 +2,7 @@ package dev.muster.entities.archive;
 
 import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.entities.delivery.DeliveryRecordCodec;
+import dev.muster.entities.delivery.FirstRecordFormat;
 import dev.muster.entities.delivery.StoredReply;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.ReplyStatus;
@@ -16,7 +17,6 @@ import java.util.Map;
 /** Packs replies into segments, which are the unit in which an archive writes and reads them. */
 @Pure
 final class Segments {
-    private static final int VERSION = 1;
     private static final int MAX_REPLIES = 512;
     private static final int MAX_SEGMENT_BYTES = 256 << 10;
     private static final int MAX_REPLY_BYTES = 1 << 20;
@@ -53,15 +53,16 @@ final class Segments {
     }
 
     static byte[] encode(List<StoredReply> segment) {
-        FrameWriter out = new FrameWriter(VERSION);
-        DeliveryRecordCodec.writeWithEntries(new DeliveryRecord(0, segment, List.of()), out);
+        FrameWriter out = new FrameWriter(DeliveryRecordCodec.VERSION);
+        DeliveryRecordCodec.write(new DeliveryRecord(0, segment, List.of()), out);
         return out.toBytes();
     }
 
     /** Returns the replies by their keys. */
     static Map<String, StoredReply> decode(byte[] bytes) {
         Map<String, StoredReply> replies = new HashMap<>();
-        DeliveryRecordCodec.readWithEntries(new FrameReader(bytes, VERSION))
+        FrameReader in = new FrameReader(bytes, DeliveryRecordCodec.VERSION);
+        (in.version() == 1 ? FirstRecordFormat.readChanges(in) : DeliveryRecordCodec.read(in))
                 .replies()
                 .forEach(reply -> replies.put(reply.key().text(), reply));
         return replies;

@@ -292,7 +292,7 @@ public final class DeliveryTracker {
         }
         Instant before = Instant.ofEpochMilli(due.dueMillis());
         Instant next = Recurrence.fromStoredText(due.recurrence()).nextAfter(before.isAfter(now) ? before : now);
-        return new Reminder(due.name(), next.toEpochMilli(), due.request(), due.recurrence());
+        return due.repeatedAt(next.toEpochMilli());
     }
 
     private void requireOutboxCapacity(

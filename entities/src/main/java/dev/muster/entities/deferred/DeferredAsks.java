@@ -91,14 +91,14 @@ final class DeferredAsks {
         unsentCount = 0;
         for (DeferredRequest request : requests) {
             RequestDelivery delivery = request.delivery;
-            String text = FailureCodec.returnText(delivery, cause);
+            EncodedReply returned = FailureCodec.returned(delivery, cause);
             if (request.isRepeatable) {
-                delivery.replyTo().requestRetry(delivery, text);
+                delivery.replyTo().replyEncoded(returned);
             } else {
                 delivery.replyTo()
                         .fail(
                                 ReplyStatus.ENTITY_FAILED,
-                                text + "; its handler has started other work, so the outcome is unknown");
+                                returned.text() + "; its handler has started other work, so the outcome is unknown");
             }
         }
     }

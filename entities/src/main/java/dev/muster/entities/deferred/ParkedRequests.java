@@ -468,7 +468,7 @@ final class ParkedRequests {
         }
 
         void returnForRetry(ReturnCause cause) {
-            end().forEach(copy -> copy.replyTo().requestRetry(copy, FailureCodec.returnText(copy, cause)));
+            end().forEach(copy -> copy.replyTo().replyEncoded(FailureCodec.returned(copy, cause)));
         }
 
         private List<RequestDelivery> end() {

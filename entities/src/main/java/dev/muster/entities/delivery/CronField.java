@@ -16,7 +16,7 @@ enum CronField {
      * A parsed field.
      *
      * @param bits has bit n set if the value n matches
-     * @param text the field in the numeric form that all releases can parse
+     * @param text the field in the numeric form in which it is stored
      */
     record ParsedField(long bits, String text) {
         boolean contains(int value) {
@@ -104,7 +104,7 @@ enum CronField {
         for (int value = first; value <= last; value += step) {
             bits |= 1L << (this == DAY_OF_WEEK ? value % 7 : value);
         }
-        // Earlier releases reject a step that spans the whole field, so store the single value that it selects instead.
+        // A step that spans the whole field is stored as the single value that it selects.
         if (step > max || (Long.bitCount(bits) == 1 && !range.equals("*"))) {
             return new ParsedField(bits, Integer.toString(first));
         }

@@ -6,6 +6,7 @@ import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.WireFields;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * erases the entity while other messages are in flight. The reply is stored as a reminder and the message is settled in
  * the same write, so that the messages queued behind it can be sent.
  *
- * <p>The reminder's request has an empty name, which no user request can have. An earlier release keeps such a reminder
- * and logs that it cannot read it.
+ * <p>The reminder's request has an empty name, which no user request can have.
  */
 public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) {
     private static final int VERSION = 1;
@@ -25,9 +25,10 @@ public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) 
         FrameWriter out = new FrameWriter(VERSION).writeVarint(message.number()).writeString(message.tag());
         WireFields.write(message.to(), out);
         WireFields.write(message.message(), out);
-        WireFields.write(answer, out);
+        WireFields.writeWithoutExtensions(answer, out);
         EncodedValue request = new EncodedValue("", new Cbor(out.toBytes()));
-        return new Reminder(reminderNameOf(message), dueMillis, request, "", message.trace(), message.context());
+        return new Reminder(
+                reminderNameOf(message), dueMillis, request, "", message.trace(), message.context(), Extensions.NONE);
     }
 
     public static String reminderNameOf(OutgoingMessage message) {
@@ -52,7 +53,8 @@ public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) 
                 WireFields.readEncoded(in),
                 tag,
                 reminder.trace(),
-                reminder.context());
-        return new DeferredOutboxReply(message, WireFields.readReply(in));
+                reminder.context(),
+                Extensions.NONE);
+        return new DeferredOutboxReply(message, WireFields.readReplyWithoutExtensions(in));
     }
 }

@@ -7,6 +7,7 @@ import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entities.foundation.request.ReplyStatus;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.sharding.RequestContext;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,11 @@ public sealed interface DeliveryEntry {
         return this;
     }
 
+    /** Returns a copy with the extensions of a newer release if this kind of entry has any, and otherwise this entry. */
+    default DeliveryEntry withSkipped(Extensions extensions) {
+        return this;
+    }
+
     /** The context of the request that started a process, in which all its steps run. */
     record ProcessContext(RequestContext context) implements DeliveryEntry {}
 
@@ -47,23 +53,35 @@ public sealed interface DeliveryEntry {
      * @param number higher than that of every earlier message; approximately the time in microseconds
      * @param tag a label by which the sending entity recognizes the message; may be empty
      * @param trace the message's {@link TraceContext}
+     * @param skipped the extensions that a newer release has stored with the message
      */
     record OutgoingMessage(
-            long number, EntityName to, EncodedValue message, String tag, String trace, RequestContext context)
+            long number,
+            EntityName to,
+            EncodedValue message,
+            String tag,
+            String trace,
+            RequestContext context,
+            Extensions skipped)
             implements DeliveryEntry {
         /** Creates a message without a trace or a request context. */
         public OutgoingMessage(long number, EntityName to, EncodedValue message, String tag) {
-            this(number, to, message, tag, TraceContext.NONE, RequestContext.empty());
+            this(number, to, message, tag, TraceContext.NONE, RequestContext.empty(), Extensions.NONE);
         }
 
         @Override
         public OutgoingMessage withTraceContext(String traceContext) {
-            return new OutgoingMessage(number, to, message, tag, traceContext, context);
+            return new OutgoingMessage(number, to, message, tag, traceContext, context, skipped);
         }
 
         @Override
         public OutgoingMessage withContext(RequestContext newContext) {
-            return new OutgoingMessage(number, to, message, tag, trace, newContext);
+            return new OutgoingMessage(number, to, message, tag, trace, newContext, skipped);
+        }
+
+        @Override
+        public OutgoingMessage withSkipped(Extensions extensions) {
+            return new OutgoingMessage(number, to, message, tag, trace, context, extensions);
         }
     }
 
@@ -80,7 +98,7 @@ public sealed interface DeliveryEntry {
     record HandledMessage(OutboxMessageKey.Origin origin, long number, EncodedReply answer) implements DeliveryEntry {
         /**
          * Returns the record of a message that has taken effect but has no reply yet. It delays an erasure like any
-         * other. A copy reaches the handler again, and an earlier release would ask the sender to retry.
+         * other. A copy reaches the handler again.
          */
         public static HandledMessage deferred(OutboxMessageKey key) {
             return new HandledMessage(
@@ -116,23 +134,41 @@ public sealed interface DeliveryEntry {
      * @param dueMillis the time at which it fires, in epoch milliseconds
      * @param recurrence the stored form of a {@link Recurrence}, or empty if the reminder fires only once
      * @param trace the reminder's {@link TraceContext}
+     * @param skipped the extensions that a newer release has stored with the reminder
      */
     record Reminder(
-            String name, long dueMillis, EncodedValue request, String recurrence, String trace, RequestContext context)
+            String name,
+            long dueMillis,
+            EncodedValue request,
+            String recurrence,
+            String trace,
+            RequestContext context,
+            Extensions skipped)
             implements DeliveryEntry {
         /** Creates a reminder without a trace or a request context. */
         public Reminder(String name, long dueMillis, EncodedValue request, String recurrence) {
-            this(name, dueMillis, request, recurrence, TraceContext.NONE, RequestContext.empty());
+            this(name, dueMillis, request, recurrence, TraceContext.NONE, RequestContext.empty(), Extensions.NONE);
         }
 
         @Override
         public Reminder withTraceContext(String traceContext) {
-            return new Reminder(name, dueMillis, request, recurrence, traceContext, context);
+            return new Reminder(name, dueMillis, request, recurrence, traceContext, context, skipped);
         }
 
         @Override
         public Reminder withContext(RequestContext newContext) {
-            return new Reminder(name, dueMillis, request, recurrence, trace, newContext);
+            return new Reminder(name, dueMillis, request, recurrence, trace, newContext, skipped);
+        }
+
+        @Override
+        public Reminder withSkipped(Extensions extensions) {
+            return new Reminder(name, dueMillis, request, recurrence, trace, context, extensions);
+        }
+
+        /** Returns a repetition, which has neither a trace nor a request context. */
+        public Reminder repeatedAt(long nextMillis) {
+            return new Reminder(
+                    name, nextMillis, request, recurrence, TraceContext.NONE, RequestContext.empty(), skipped);
         }
     }
 

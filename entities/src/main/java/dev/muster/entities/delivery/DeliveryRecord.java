@@ -1,6 +1,7 @@
 package dev.muster.entities.delivery;
 
 import dev.muster.entities.foundation.request.ContextText;
+import dev.muster.membership.wire.Extensions;
 import java.util.List;
 
 /**
@@ -9,15 +10,45 @@ import java.util.List;
  *
  * @param evictedBeforeMillis the replies to keys first tried before this time may have been evicted; 0 if none were
  * @param entries the changes to the outbox, the inbox and the reminders, in the order in which they apply
+ * @param extensions what only a snapshot has, and what a newer release has added
  */
-public record DeliveryRecord(long evictedBeforeMillis, List<StoredReply> replies, List<DeliveryEntry> entries) {
+public record DeliveryRecord(
+        long evictedBeforeMillis, List<StoredReply> replies, List<DeliveryEntry> entries, Extensions extensions) {
     public static final DeliveryRecord EMPTY = new DeliveryRecord(0, List.of(), List.of());
+
+    /** The tag of a snapshot's extension with the sequence number of the last erasure. */
+    public static final int ERASED_AT = 1;
+
+    /** The tag of a snapshot's extension with pairs of a sequence number and the number of events up to it. */
+    public static final int EVENT_COUNTS = 2;
+
+    // The extensions that are decoded to entries.
+    static final int PROCESS_CONTEXT = 3;
+    static final int PIPE_EPOCH = 4;
+    static final int ARCHIVE = 5;
+    static final int LAST_TAG = ARCHIVE;
 
     private static final int ENTRY_OVERHEAD_BYTES = 200;
 
     public DeliveryRecord {
         replies = List.copyOf(replies);
         entries = List.copyOf(entries);
+    }
+
+    /** Creates a record without extensions. */
+    public DeliveryRecord(long evictedBeforeMillis, List<StoredReply> replies, List<DeliveryEntry> entries) {
+        this(evictedBeforeMillis, replies, entries, Extensions.NONE);
+    }
+
+    public DeliveryRecord withExtensions(Extensions replacement) {
+        return replacement.equals(extensions)
+                ? this
+                : new DeliveryRecord(evictedBeforeMillis, replies, entries, replacement);
+    }
+
+    /** Returns the extensions that this release does not know. */
+    public Extensions skipped() {
+        return extensions.above(LAST_TAG);
     }
 
     public static DeliveryRecord ofReply(StoredReply storedReply) {

@@ -15,6 +15,7 @@ import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entities.foundation.request.RequestDelivery.PipeSite;
 import dev.muster.entities.foundation.request.SettlementQueryKey;
 import dev.muster.membership.threads.ClockRange;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.Pure;
 import dev.muster.sharding.RequestContext;
 import java.util.ArrayList;
@@ -51,6 +52,10 @@ public final class DeliveryState {
     private @Nullable WaitingRequests waitingRequests;
     private RequestContext processContext = RequestContext.empty();
     private @Nullable RestartedPipes restartedPipes;
+
+    /** The extensions that a newer release has stored, the latest for each tag. */
+    private Extensions skipped = Extensions.NONE;
+
     private long pipeEpoch;
     private long otherPipeEpoch;
     private boolean needsNewPipeEpoch;
@@ -93,10 +98,12 @@ public final class DeliveryState {
             replies = null;
             reminders = null;
             processContext = RequestContext.empty();
+            skipped = Extensions.NONE;
             if (inbox != null) {
                 inbox.stopDraining();
             }
         }
+        skipped = skipped.withAll(deliveryRecord.skipped());
         RepliesArchived archive = null;
         for (DeliveryEntry entry : deliveryRecord.entries()) {
             if (entry instanceof RepliesArchived archived) {
@@ -300,7 +307,8 @@ public final class DeliveryState {
                         message.message(),
                         message.tag(),
                         message.trace(),
-                        message.context()));
+                        message.context(),
+                        message.skipped()));
             } else {
                 entries.add(entry);
             }
@@ -373,7 +381,8 @@ public final class DeliveryState {
         if (!processContext.isEmpty()) {
             entries.add(new DeliveryEntry.ProcessContext(processContext));
         }
-        return replies == null ? new DeliveryRecord(0, List.of(), entries) : replies.toFullRecord(entries);
+        return (replies == null ? new DeliveryRecord(0, List.of(), entries) : replies.toFullRecord(entries))
+                .withExtensions(skipped);
     }
 
     /** Returns the approximate number of replies and entries in {@link #toFullRecord}. */

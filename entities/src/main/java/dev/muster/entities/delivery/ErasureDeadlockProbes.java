@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * <p>The algorithm is edge chasing (Chandy, Misra and Haas 1983). An entity that cannot handle such a message yet
  * rejects it temporarily, and appends probes to the rejection: its own id, and the ids from the rejections of its own
  * messages. An entity that receives its own id is part of a cycle. Each entity passes on only ids greater than its own,
- * so exactly one member of a cycle detects it. Members on earlier releases ignore the probes.
+ * so exactly one member of a cycle detects it.
  */
 @Pure
 public final class ErasureDeadlockProbes {

@@ -19,10 +19,9 @@ import org.jspecify.annotations.Nullable;
  * job fires right after the change. If the clock repeats that time, it fires only the first time. A wildcard job fires
  * whenever the local clock matches.
  *
- * <p>The stored form, such as {@code Europe/Berlin 0 6 * * 1-5}, must be readable by earlier releases, so it uses only
- * syntax that they can parse. Those releases differ from crontab(5) in one rule: when a day field is a star with a step
- * or a list, they fire if either day field matches. Reminders that they stored keep that meaning. A schedule that needs
- * the crontab(5) rule is marked by a second space after the zone, which earlier releases ignore and preserve.
+ * <p>The stored form is a zone and numeric fields, such as {@code Europe/Berlin 0 6 * * 1-5}. Early releases differed from
+ * crontab(5) in one rule: when a day field is a star with a step or a list, they fired if either day field matched. Reminders
+ * that they stored keep that meaning, so a schedule that needs the crontab(5) rule has a second space after the zone.
  */
 public final class Recurrence {
     /** The rarest date, February 29 on a given weekday, can be 40 years away. */

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * {@linkplain #propose proposes} a {@link RepliesArchived}, which takes effect with the entity's next write.
  *
  * <p>Two watermarks recognize late retries. Each lies just above the latest first attempt of certain keys: one covers all
- * that have left, and the other only the unmarked keys that are not in the archive. A node of 439c92586 uses the first for
- * every key. When it rewrites the entity's data, it drops the second and the archive, and the first then takes their place.
+ * that have left, and the other only the unmarked keys that are not in the archive. In data without the second, such as
+ * that of 439c92586, the first takes its place.
  *
  * <p>Not thread safe; a {@link DeliveryState} owns it.
  */

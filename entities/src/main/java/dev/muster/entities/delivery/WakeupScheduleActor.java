@@ -6,6 +6,7 @@ import dev.muster.entities.journal.Continuation;
 import dev.muster.entities.journal.JournalSession;
 import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.wire.Extensions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -80,6 +81,7 @@ public final class WakeupScheduleActor extends AbstractActor {
     /** The commands that have arrived during recovery. Null afterward. */
     private @Nullable List<Object> stashedCommands = new ArrayList<>();
 
+    private Extensions skipped = Extensions.NONE;
     private long lastSequenceNr;
     private boolean isWriting;
     /** Whether the buffered entries must be written as soon as possible. */
@@ -209,7 +211,9 @@ public final class WakeupScheduleActor extends AbstractActor {
     }
 
     private void applyStoredEntries(Object payload) {
-        ((WakeupEntries) payload).entries().forEach(schedule::putEntry);
+        WakeupEntries stored = (WakeupEntries) payload;
+        stored.entries().forEach(schedule::putEntry);
+        skipped = skipped.withAll(stored.skipped());
     }
 
     private void onRecoveryFailed(Throwable cause) {
@@ -301,7 +305,7 @@ public final class WakeupScheduleActor extends AbstractActor {
         lastSequenceNr++;
         WakeupEntries snapshot =
                 !hasSnapshot || lastSequenceNr - snapshotSequenceNr >= schedule.writesBetweenSnapshots()
-                        ? new WakeupEntries(typeName, schedule.allEntries())
+                        ? new WakeupEntries(typeName, schedule.allEntries(), skipped)
                         : null;
         CompletableFuture<?> write = journal.append(lastSequenceNr, List.of(changes));
         Consumer<Throwable> onFailure = cause -> onWriteFailed(registrations, cause);

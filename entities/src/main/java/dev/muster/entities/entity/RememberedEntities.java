@@ -1,40 +1,79 @@
 package dev.muster.entities.entity;
 
+import dev.muster.entities.foundation.request.WireFields;
 import dev.muster.entityapi.protocol.Envelope;
-import java.util.ArrayList;
-import java.util.Collections;
+import dev.muster.membership.legacy.EmptyEntityIds;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
 import java.util.List;
 import java.util.Set;
 
 /**
  * A journal event or snapshot of a shard's list of remembered entities, with the IDs that were added and removed.
  *
- * <p>An added entity may be marked as about to be erased, until it is added again or removed. If {@code removed} contains
- * n empty strings, the first n added IDs are marked. No entity has an empty ID, so earlier releases ignore them.
+ * @param marked those of the added entities that are about to be erased, until they are added again or removed
+ * @param skipped the extensions of a newer release
  */
-public record RememberedEntities(String entityType, List<String> added, List<String> removed) implements Envelope {
+public record RememberedEntities(
+        String entityType, List<String> added, List<String> removed, List<String> marked, Extensions skipped)
+        implements Envelope {
+    private static final int MARKED = 1;
+    private static final int LAST_TAG = MARKED;
+
     public RememberedEntities {
         added = List.copyOf(added);
         removed = List.copyOf(removed);
+        marked = List.copyOf(marked);
+    }
+
+    /** Creates a change without marks. */
+    public RememberedEntities(String entityType, List<String> added, List<String> removed) {
+        this(entityType, added, removed, List.of(), Extensions.NONE);
     }
 
     /** Returns a record that adds IDs, of which some are marked. */
-    public static RememberedEntities adding(String entityType, Set<String> ids, Set<String> marked) {
-        List<String> added = new ArrayList<>(marked);
-        ids.stream().filter(id -> !marked.contains(id)).forEach(added::add);
-        return new RememberedEntities(entityType, added, Collections.nCopies(marked.size(), ""));
+    public static RememberedEntities adding(
+            String entityType, Set<String> ids, Set<String> marked, Extensions skipped) {
+        return new RememberedEntities(entityType, List.copyOf(ids), List.of(), List.copyOf(marked), skipped);
     }
 
     /** Applies this change to the listed IDs, and to those of them that are marked. */
     public void applyTo(Set<String> ids, Set<String> markedIds) {
         ids.addAll(added);
         added.forEach(markedIds::remove);
-        markedIds.addAll(marked());
+        markedIds.addAll(marked);
         removed.forEach(ids::remove);
         removed.forEach(markedIds::remove);
     }
 
-    List<String> marked() {
-        return added.subList(0, Math.min(added.size(), Collections.frequency(removed, "")));
+    public void write(FrameWriter out) {
+        WireFields.write(added, out.writeString(entityType));
+        WireFields.write(removed, out);
+        (marked.isEmpty() ? skipped : skipped.with(Extension.required(MARKED, ids -> WireFields.write(marked, ids))))
+                .write(out);
+    }
+
+    public static RememberedEntities read(FrameReader in) {
+        String entityType = WireFields.readName(in);
+        List<String> added = WireFields.readNames(in);
+        List<String> removed = WireFields.readNames(in);
+        if (in.version() == 1) {
+            return new RememberedEntities(
+                    entityType,
+                    added,
+                    EmptyEntityIds.realIds(removed),
+                    EmptyEntityIds.marked(added, removed),
+                    Extensions.NONE);
+        }
+        Extensions extensions = Extensions.read(in, LAST_TAG);
+        FrameReader marked = extensions.find(MARKED);
+        return new RememberedEntities(
+                entityType,
+                added,
+                removed,
+                marked == null ? List.of() : WireFields.readNames(marked),
+                extensions.above(LAST_TAG));
     }
 }

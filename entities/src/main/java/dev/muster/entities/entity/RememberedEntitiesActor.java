@@ -5,6 +5,7 @@ import dev.muster.entities.journal.JournalSession;
 import dev.muster.entities.journal.SystemStore;
 import dev.muster.entities.storage.EntityStorage;
 import dev.muster.membership.log.OneLineLogger;
+import dev.muster.membership.wire.Extensions;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +60,8 @@ public final class RememberedEntitiesActor extends AbstractActor {
     private @Nullable List<Object> stashedCommands = new ArrayList<>();
 
     /** The number of the last event that is known to be stored. */
+    private Extensions skipped = Extensions.NONE;
+
     private long lastSequenceNr;
 
     private boolean isWriting;
@@ -232,7 +235,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
         Set<String> id = Set.of(mark.entity().entityId());
         entityIds.addAll(id);
         markedIds.addAll(id);
-        unwritten.add(new Change(RememberedEntities.adding(typeName, id, id), () -> {
+        unwritten.add(new Change(RememberedEntities.adding(typeName, id, id, Extensions.NONE), () -> {
             snapshotIfDue();
             mark.entity().tell(new Updated(null));
         }));
@@ -270,7 +273,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
         whenComplete(
                 journal.saveSnapshot(
                         new SnapshotMetadata(persistenceId, sequenceNr, 0),
-                        RememberedEntities.adding(typeName, entityIds, markedIds)),
+                        RememberedEntities.adding(typeName, entityIds, markedIds, skipped)),
                 saved -> whenComplete(
                         journal.deleteTo(sequenceNr),
                         deleted -> whenComplete(
@@ -283,6 +286,7 @@ public final class RememberedEntitiesActor extends AbstractActor {
 
     private void recover(RememberedEntities stored) {
         stored.applyTo(entityIds, markedIds);
+        skipped = skipped.withAll(stored.skipped());
         eventsSinceSnapshot++;
     }
 }

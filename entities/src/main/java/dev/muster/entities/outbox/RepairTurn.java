@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Carries out a {@link RepairCommand}.
  *
- * <p>A discard stores the same entries as a rejected message or a fired reminder, so every release can read it. It
+ * <p>A discard stores the same entries as a rejected message or a fired reminder. It
  * cannot recall a copy of the message that is in flight. The order of messages is still preserved, because the
  * receiver's inbox ignores that copy once it has handled a later message from the same sender.
  */

@@ -1,9 +1,8 @@
 package dev.muster.entities.storage;
 
-import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.delivery.DeliveryRecord;
-import java.util.ArrayList;
-import java.util.List;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.FrameReader;
 
 /**
  * The rules that encode erasures in sequence numbers. A generation is the life of an entity ID between two erasures. An
@@ -17,32 +16,25 @@ import java.util.List;
 public final class EntityGenerations {
     static final long GENERATION_SPACING = 1 << 20;
 
-    private static final String ERASURE_PREFIX = "muster-erased ";
-
     private EntityGenerations() {}
 
     /**
      * Adds the number of the last erasure, unless it is 0, to a snapshot's delivery state. The journal no longer shows it
-     * once old events have been deleted. It is stored like the checkpoints of {@link EventCounter}.
+     * once old events have been deleted.
      */
     static DeliveryRecord addErasureTo(DeliveryRecord deliveryState, long erasedAtNr) {
         if (erasedAtNr == 0) {
             return deliveryState;
         }
-        List<DeliveryEntry> entries = new ArrayList<>(deliveryState.entries());
-        entries.add(new DeliveryEntry.ReminderRemoved(ERASURE_PREFIX + erasedAtNr));
-        return new DeliveryRecord(deliveryState.evictedBeforeMillis(), deliveryState.replies(), entries);
+        return deliveryState.withExtensions(deliveryState
+                .extensions()
+                .with(Extension.required(DeliveryRecord.ERASED_AT, out -> out.writeVarint(erasedAtNr))));
     }
 
     /** Returns the number that {@link #addErasureTo} has added, or 0. */
     static long readErasure(DeliveryRecord deliveryState) {
-        for (DeliveryEntry entry : deliveryState.entries()) {
-            if (entry instanceof DeliveryEntry.ReminderRemoved removal
-                    && removal.name().startsWith(ERASURE_PREFIX)) {
-                return Long.parseLong(removal.name().substring(ERASURE_PREFIX.length()));
-            }
-        }
-        return 0;
+        FrameReader erasedAt = deliveryState.extensions().find(DeliveryRecord.ERASED_AT);
+        return erasedAt == null ? 0 : erasedAt.readVarint();
     }
 
     /** Returns a sequence number that is at least that of the last erasure before an entry, and at most the entry's. */

@@ -1,13 +1,11 @@
 package dev.muster.entities.storage;
 
-import dev.muster.entities.delivery.DeliveryEntry;
-import dev.muster.entities.delivery.DeliveryEntry.ReminderRemoved;
 import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Counts the user's events in an entity's journal, to decide how much of it can be deleted. Stored replies, messages
@@ -16,14 +14,12 @@ import java.util.regex.Pattern;
  * <p>The count is kept as a few checkpoints, each a sequence number and the number of events up to it. Between two
  * checkpoints the positions of the events are unknown, and the result errs toward keeping more.
  *
- * <p>The checkpoints are stored at the start of a snapshot's delivery state, as cancellations of reminders that do not
- * exist. Snapshots contain no other cancellations, and earlier releases ignore these. A journal that has only ever held
- * events needs no checkpoints, so its snapshots keep the format without delivery state. Not thread safe.
+ * <p>The checkpoints are an extension of a snapshot's delivery state. A journal that has only ever held events needs none,
+ * and its snapshots have an empty delivery state. Not thread safe.
  */
 @Pure
 final class EventCounter {
     private static final int CHECKPOINTS_PER_RETENTION = 20;
-    private static final Pattern CHECKPOINT = Pattern.compile("muster-events ([0-9]{1,18}) ([0-9]{1,18})");
 
     private final long keptEvents;
     private final List<Checkpoint> checkpoints = new ArrayList<>(2);
@@ -55,11 +51,9 @@ final class EventCounter {
         count.checkpoints.set(0, new Checkpoint(sequenceNr, 1));
         count.hasOnlyEvents = false;
         List<Checkpoint> stored = new ArrayList<>();
-        for (DeliveryEntry entry : deliveryState.entries()) {
-            Matcher matcher = entry instanceof ReminderRemoved removal ? CHECKPOINT.matcher(removal.name()) : null;
-            if (matcher != null && matcher.matches()) {
-                stored.add(new Checkpoint(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2))));
-            }
+        FrameReader counts = deliveryState.extensions().find(DeliveryRecord.EVENT_COUNTS);
+        while (counts != null && counts.remaining() > 0) {
+            stored.add(new Checkpoint(counts.readVarint(), counts.readVarint()));
         }
         if (!stored.isEmpty()) {
             count.checkpoints.clear();
@@ -108,7 +102,7 @@ final class EventCounter {
     }
 
     /**
-     * Returns the delivery state to store in a snapshot at the current position, with the checkpoints prepended if they
+     * Returns the delivery state to store in a snapshot at the current position, with the checkpoints added if they
      * are needed.
      */
     DeliveryRecord addCheckpointsTo(DeliveryRecord deliveryState) {
@@ -116,28 +110,16 @@ final class EventCounter {
         if (isImplied) {
             return deliveryState;
         }
-        List<DeliveryEntry> entries = new ArrayList<>();
-        checkpoints.forEach(checkpoint -> entries.add(toEntry(checkpoint)));
-        entries.add(toEntry(new Checkpoint(sequenceNr, totalEvents)));
-        entries.addAll(deliveryState.entries());
-        return new DeliveryRecord(deliveryState.evictedBeforeMillis(), deliveryState.replies(), entries);
-    }
-
-    /** Reverses {@link #addCheckpointsTo}. */
-    static DeliveryRecord removeCheckpointsFrom(DeliveryRecord deliveryState) {
-        return new DeliveryRecord(
-                deliveryState.evictedBeforeMillis(),
-                deliveryState.replies(),
-                deliveryState.entries().stream()
-                        .filter(entry -> !(entry instanceof ReminderRemoved))
-                        .toList());
+        return deliveryState.withExtensions(deliveryState
+                .extensions()
+                .with(Extension.optional(DeliveryRecord.EVENT_COUNTS, out -> {
+                    checkpoints.forEach(checkpoint ->
+                            out.writeVarint(checkpoint.sequenceNr()).writeVarint(checkpoint.events()));
+                    out.writeVarint(sequenceNr).writeVarint(totalEvents);
+                })));
     }
 
     private Checkpoint lastCheckpoint() {
         return checkpoints.get(checkpoints.size() - 1);
-    }
-
-    private static DeliveryEntry toEntry(Checkpoint checkpoint) {
-        return new ReminderRemoved("muster-events " + checkpoint.sequenceNr() + " " + checkpoint.events());
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.entities.storage;
 
+import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.entities.foundation.threads.ThreadProgress;
 import dev.muster.entities.journal.UnloadableSnapshot;
 import dev.muster.entities.lifecycle.StoreResult;
@@ -181,7 +182,8 @@ final class EventRecovery implements PagedReplay.Listener {
         replay = new StateReplay(type, plan, instance.behavior());
         Candidate start = plan.startSnapshot();
         if (start != null && start.state() != null) {
-            instance.restoreDeliveryState(EventCounter.removeCheckpointsFrom(start.deliveryState()));
+            DeliveryRecord stored = start.deliveryState();
+            instance.restoreDeliveryState(stored.withExtensions(stored.skipped()));
         }
         pages = new PagedReplay(
                 storage.session(),

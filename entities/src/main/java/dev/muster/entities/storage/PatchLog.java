@@ -57,15 +57,15 @@ final class PatchLog {
         return then(acquireFence(), () -> journal.replay(1, entry -> {}))
                 .thenComposeAsync(
                         highestSequenceNr -> {
-                            state = new PatchedState(first, new Checkpoint(highestSequenceNr, false));
-                            return recordWriter.apply(first.asCheckpoint(highestSequenceNr, false));
+                            state = PatchedState.startingWith(first, highestSequenceNr);
+                            return recordWriter.apply(first.with(state().toCheckpoint()));
                         },
                         activation);
     }
 
     /** Returns the committed state, after finishing the steps that the previous owner left undone. */
-    CompletableFuture<StoredState> recover(StoredState record, Checkpoint checkpoint) {
-        PatchedState recovered = new PatchedState(record, checkpoint);
+    CompletableFuture<StoredState> recover(Checkpoint checkpoint) {
+        PatchedState recovered = new PatchedState(checkpoint);
         state = recovered;
         if (checkpoint.isFinal()) {
             StoredState last = recovered.decode();
@@ -109,12 +109,10 @@ final class PatchLog {
             case NONE -> completedFuture(true);
             case CHECKPOINT ->
                 then(
-                        recordWriter.apply(current.asCheckpoint(sequenceNr, false)),
+                        recordWriter.apply(current.with(state().toCheckpoint())),
                         () -> journal.deleteTo(EntityGenerations.adjustDeletionLimit(sequenceNr)));
             case END ->
-                then(
-                        recordWriter.apply(current.asCheckpoint(sequenceNr, true)),
-                        () -> eraseAndWritePlainRecord(current));
+                then(recordWriter.apply(current.with(state().toCheckpoint())), () -> eraseAndWritePlainRecord(current));
         };
     }
 

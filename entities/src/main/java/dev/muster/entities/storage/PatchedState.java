@@ -1,14 +1,13 @@
 package dev.muster.entities.storage;
 
 import dev.muster.entities.delivery.DeliveryRecordCodec;
-import dev.muster.entities.foundation.request.WireFields;
 import dev.muster.entities.pekko.PluginValues;
 import dev.muster.entities.storage.StoredPatch.FollowUp;
 import dev.muster.entities.storage.StoredState.Checkpoint;
 import dev.muster.entityapi.codec.BinaryDiff;
+import dev.muster.entityapi.codec.Cbor;
 import dev.muster.membership.store.JournalEntry;
 import dev.muster.membership.wire.FrameReader;
-import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +20,6 @@ import java.util.function.Supplier;
  */
 public final class PatchedState {
     private static final String LOG_PREFIX = "$patches|";
-    private static final int VERSION = 1;
     private static final int MAX_READ_ATTEMPTS = 5;
 
     /** A checkpoint is due when the patches since the previous one are this many times as large as the state. */
@@ -32,10 +30,15 @@ public final class PatchedState {
     private long bytesSinceCheckpoint;
     private FollowUp followUp;
 
-    PatchedState(StoredState record, Checkpoint checkpoint) {
-        this.bytes = encode(record);
+    PatchedState(Checkpoint checkpoint) {
+        this.bytes = checkpoint.base().bytes();
         this.sequenceNr = checkpoint.sequenceNr();
         this.followUp = checkpoint.isFinal() ? FollowUp.END : FollowUp.NONE;
+    }
+
+    /** Starts a log whose first patch will follow a sequence number. */
+    static PatchedState startingWith(StoredState first, long sequenceNr) {
+        return new PatchedState(new Checkpoint(sequenceNr, false, new Cbor(first.toFrame())));
     }
 
     /** Returns the persistence id of an entity's patch log. */
@@ -70,7 +73,7 @@ public final class PatchedState {
                 List<JournalEntry> entries = new ArrayList<>();
                 long highestSequenceNr =
                         patches.replay(checkpoint.sequenceNr() + 1, event -> entries.add(PluginValues.toEntry(event)));
-                PatchedState state = new PatchedState(record, checkpoint);
+                PatchedState state = new PatchedState(checkpoint);
                 state.replay(entries, highestSequenceNr);
                 return Optional.of(state.decode());
             } catch (IllegalStateException failure) {
@@ -108,7 +111,7 @@ public final class PatchedState {
 
     /** Moves on to the next state, and returns the patch that leads to it. */
     StoredPatch patchTo(StoredState next, FollowUp requested) {
-        byte[] nextBytes = encode(next);
+        byte[] nextBytes = next.toFrame();
         byte[] diff = BinaryDiff.between(bytes, nextBytes);
         boolean isCheckpointDue = bytesSinceCheckpoint + diff.length > (long) CHECKPOINT_RATIO * nextBytes.length;
         StoredPatch patch =
@@ -127,8 +130,11 @@ public final class PatchedState {
     }
 
     StoredState decode() {
-        FrameReader in = new FrameReader(bytes, VERSION);
-        return new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readWithEntries(in));
+        return StoredState.read(new FrameReader(bytes, DeliveryRecordCodec.VERSION));
+    }
+
+    Checkpoint toCheckpoint() {
+        return new Checkpoint(sequenceNr, followUp == FollowUp.END, new Cbor(bytes));
     }
 
     private void advance(byte[] nextBytes, StoredPatch patch) {
@@ -142,12 +148,5 @@ public final class PatchedState {
         return new IllegalStateException("the stored state includes the patches up to " + sequenceNr
                 + ", but its patch log is at " + foundSequenceNr
                 + "; either another owner has written since, or the store has lost writes");
-    }
-
-    private static byte[] encode(StoredState state) {
-        FrameWriter out = new FrameWriter(VERSION);
-        WireFields.write(state.state(), out);
-        DeliveryRecordCodec.writeWithEntries(state.deliveryState(), out);
-        return out.toBytes();
     }
 }

@@ -241,7 +241,7 @@ final class StateStorage implements EntityStorage {
             Checkpoint checkpoint = record.checkpoint();
             if (checkpoint != null) {
                 return CompletableFuture.supplyAsync(this::openLog, this::runLater)
-                        .thenComposeAsync(log -> log.recover(record, checkpoint), this::runLater)
+                        .thenComposeAsync(log -> log.recover(checkpoint), this::runLater)
                         .thenAccept(current -> restore(instance, current));
             }
         }

@@ -4,6 +4,8 @@ import dev.muster.entities.foundation.request.ContextText;
 import dev.muster.entities.foundation.request.WireFields;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.protocol.Envelope;
+import dev.muster.membership.legacy.EventHeader;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.RequestContext;
@@ -11,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A journal entry that holds one encoded event, and the part of the request context that is stored with it. */
 public record StoredEvent(String entityType, EncodedValue event, RequestContext context) implements Envelope {
+    private static final int CONTEXT = 1;
+    private static final int LAST_TAG = CONTEXT;
+
     public StoredEvent(String entityType, EncodedValue event) {
         this(entityType, event, RequestContext.empty());
     }
@@ -20,20 +25,18 @@ public record StoredEvent(String entityType, EncodedValue event, RequestContext 
         return payload instanceof StoredEvent stored ? stored.context() : RequestContext.empty();
     }
 
-    /** The context follows the type's name in the same field, which earlier releases read but do not use. */
     public void write(FrameWriter out) {
-        out.writeString(context.isEmpty() ? entityType : entityType + "\n" + ContextText.encode(context));
-        WireFields.write(event, out);
+        WireFields.withContext(Extensions.NONE, CONTEXT, context).write(out);
+        WireFields.write(event, out.writeString(entityType));
     }
 
     public static StoredEvent read(FrameReader in) {
-        String header = WireFields.readName(in);
-        int end = header.indexOf('\n');
-        return end < 0
-                ? new StoredEvent(header, WireFields.readEncoded(in))
-                : new StoredEvent(
-                        header.substring(0, end),
-                        WireFields.readEncoded(in),
-                        ContextText.decode(header.substring(end + 1)));
+        if (in.version() == 1) {
+            EventHeader header = EventHeader.parse(WireFields.readName(in));
+            return new StoredEvent(
+                    header.entityType(), WireFields.readEncoded(in), ContextText.decode(header.context()));
+        }
+        RequestContext context = WireFields.contextIn(Extensions.read(in, LAST_TAG), CONTEXT);
+        return new StoredEvent(WireFields.readName(in), WireFields.readEncoded(in), context);
     }
 }

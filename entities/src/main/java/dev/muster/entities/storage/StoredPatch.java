@@ -1,6 +1,7 @@
 package dev.muster.entities.storage;
 
 import dev.muster.entityapi.protocol.Envelope;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import java.util.List;
@@ -24,11 +25,15 @@ public final class StoredPatch implements Envelope {
     }
 
     public static StoredPatch read(FrameReader in) {
+        if (in.version() > 1) {
+            Extensions.read(in, 0);
+        }
         return new StoredPatch(in.readOneOf(List.of(FollowUp.values())), in.readBytes(in.remaining()));
     }
 
     @SuppressWarnings("EnumOrdinal") // readOneOf counts the constants from 1
     public void write(FrameWriter out) {
+        Extensions.NONE.write(out);
         out.writeVarint(followUp.ordinal() + 1).writeBytes(diff);
     }
 

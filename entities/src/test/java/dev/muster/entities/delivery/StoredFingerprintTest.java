@@ -7,18 +7,14 @@ import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.entities.foundation.request.ReplyStatus;
 import dev.muster.entities.foundation.request.RequestFingerprint;
-import dev.muster.entities.foundation.request.WireFields;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** A fingerprint is stored without a change to the format of stored replies. */
 class StoredFingerprintTest {
     private static final IdempotencyKey KEY = new IdempotencyKey(
             "k", 17, new RequestFingerprint(new RequestFingerprint.Hash(1, -2), new RequestFingerprint.Hash(-3, 4)));
@@ -41,52 +37,17 @@ class StoredFingerprintTest {
                 List.of(
                         new StoredReply(KEY, "Add", 18, answer),
                         new StoredReply(
-                                KEY.withFingerprint(
-                                        KEY.fingerprint().withPrincipal(RequestFingerprint.hashPrincipal("ann"))),
+                                KEY.withFingerprint(KEY.fingerprint()
+                                        .withPrincipal(RequestFingerprint.hashPrincipal("ann"))
+                                        .withSeparateContext(-7)
+                                        .withSender(5)),
                                 "Add",
                                 18,
                                 answer),
                         new StoredReply(new IdempotencyKey("plain", 17), "Add", 18, answer)),
                 List.of());
 
-        assertThat(DeliveryRecordCodec.readRepliesOnly(write(stored))).isEqualTo(stored);
-    }
-
-    @ParameterizedTest
-    @MethodSource("answers")
-    void a_reader_without_fingerprints_finds_the_same_key_and_result(EncodedReply answer) {
-        FrameReader in = write(DeliveryRecord.ofReply(new StoredReply(KEY, "Add", 18, answer)));
-
-        assertThat(List.of(in.readZigzag(), in.readVarint())).containsExactly(0L, 1L);
-        assertThat(WireFields.readIdempotencyKey(in)).isEqualTo(new IdempotencyKey("k", 17));
-        assertThat(WireFields.readName(in)).isEqualTo("Add");
-        assertThat(in.readZigzag()).isEqualTo(18);
-        assertThat(resultOf(WireFields.readReply(in))).isEqualTo(resultOf(answer));
-        assertThat(in.remaining()).isZero();
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {1, 90, 91, 200})
-    void the_contexts_of_calls_are_read_back_and_leave_the_replies_as_439c92586_stores_them(int count) {
-        List<StoredReply> withContexts = new ArrayList<>();
-        List<StoredReply> without = new ArrayList<>();
-        RequestFingerprint ann = KEY.fingerprint().withPrincipal(RequestFingerprint.hashPrincipal("ann"));
-        for (int index = 0; index < count; index++) {
-            EncodedReply answer = answers().get(index % answers().size());
-            long context = index % 3 == 1 ? RequestFingerprint.UNKNOWN : -1 - index;
-            withContexts.add(new StoredReply(KEY.withFingerprint(ann.withSeparateContext(context)), "Add", 18, answer));
-            without.add(new StoredReply(KEY.withFingerprint(ann), "Add", 18, answer));
-        }
-        DeliveryRecord stored = new DeliveryRecord(0, withContexts, List.of(new DeliveryEntry.ReminderRemoved("own")));
-
-        FrameWriter out = new FrameWriter(1);
-        DeliveryRecordCodec.writeWithEntries(stored, out);
-
-        assertThat(DeliveryRecordCodec.readWithEntries(new FrameReader(out.toBytes(), 1)))
-                .isEqualTo(stored);
-        assertThat(DeliveryRecordCodec.readRepliesOnly(new FrameReader(out.toBytes(), 1))
-                        .replies())
-                .isEqualTo(without);
+        assertThat(DeliveryRecordCodec.read(write(stored))).isEqualTo(stored);
     }
 
     @Test
@@ -104,13 +65,9 @@ class StoredFingerprintTest {
                 .isTrue();
     }
 
-    private static Object resultOf(EncodedReply answer) {
-        return answer.status() == ReplyStatus.SUCCESS ? answer.value() : answer.text();
-    }
-
     private static FrameReader write(DeliveryRecord stored) {
-        FrameWriter out = new FrameWriter(1);
-        DeliveryRecordCodec.writeRepliesOnly(stored, out);
-        return new FrameReader(out.toBytes(), 1);
+        FrameWriter out = new FrameWriter(DeliveryRecordCodec.VERSION);
+        DeliveryRecordCodec.write(stored, out);
+        return new FrameReader(out.toBytes(), DeliveryRecordCodec.VERSION);
     }
 }

@@ -45,9 +45,8 @@ class WaitingRequestsTest {
         DeliveryRecord stored = new DeliveryRecord(0, List.of(), List.of(entry, entry.ended()));
         FrameWriter out = new FrameWriter(1);
 
-        DeliveryRecordCodec.writeWithEntries(stored, out);
+        DeliveryRecordCodec.write(stored, out);
 
-        assertThat(DeliveryRecordCodec.readWithEntries(new FrameReader(out.toBytes(), 1)))
-                .isEqualTo(stored);
+        assertThat(DeliveryRecordCodec.read(new FrameReader(out.toBytes(), 1))).isEqualTo(stored);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.membership.wire.FrameReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -79,10 +80,19 @@ class EventCounterTest {
                                     .count())
                             .as("seed %d", seed)
                             .isBetween((long) Math.min(kept, events.size()), kept + kept / 20L);
-                    assertThat(snapshot.entries()).hasSizeLessThan(45);
-                    assertThat(EventCounter.removeCheckpointsFrom(snapshot)).isEqualTo(DeliveryRecord.EMPTY);
+                    assertThat(countCheckpoints(snapshot)).isLessThan(45);
+                    assertThat(snapshot.withExtensions(snapshot.skipped())).isEqualTo(DeliveryRecord.EMPTY);
                 }
             }
         }
+    }
+
+    private static int countCheckpoints(DeliveryRecord snapshot) {
+        FrameReader pairs = snapshot.extensions().find(DeliveryRecord.EVENT_COUNTS);
+        int numbers = 0;
+        for (; pairs != null && pairs.remaining() > 0; numbers++) {
+            pairs.readVarint();
+        }
+        return numbers / 2;
     }
 }

@@ -51,7 +51,7 @@ class PatchLogTest {
 
     @Test
     void recovery_fails_if_a_patch_is_missing() {
-        PatchedState state = new PatchedState(record, new StoredState.Checkpoint(4, false));
+        PatchedState state = PatchedState.startingWith(record, 4);
 
         assertThatThrownBy(() -> state.replay(List.of(), 5)).hasMessageContaining("lost writes");
     }
@@ -103,7 +103,7 @@ class PatchLogTest {
                 whenDone(
                         record.checkpoint() == null
                                 ? completedFuture(record)
-                                : openLog().recover(record, record.checkpoint()),
+                                : openLog().recover(record.checkpoint()),
                         recovered -> writeAfter(textOf(recovered)));
             });
         }

@@ -560,7 +560,7 @@ public final class EntitySchema {
     }
 
     /**
-     * Returns the {@link #numberMarks}, and for 439c92586 a marked copy of the line of each namesake that is not stored, or
+     * Returns the {@link #numberMarks}, and a marked copy of the line of each namesake that is not stored, or
      * only in legacy versions.
      */
     public List<String> namesakeMarks() {

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 /**
  * Tells apart the types of one protocol that share a wire name, such as {@code Box<String>} and {@code Box<Long>}.
  * Protocol lines refer to types by that name alone, and their format is fixed. So each line with a namesake has a
- * numbered copy, which 439c92586 ignores:
+ * numbered copy:
  *
  * <pre>
  * //// Shelf record State(label: Box#2, weight: Box#1)

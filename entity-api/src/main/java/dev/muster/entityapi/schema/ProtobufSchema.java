@@ -13,7 +13,7 @@ import java.util.TreeSet;
 
 /**
  * The Protobuf messages of one entity type, in one release or in all that have used a store. To the
- * {@link EntitySchema} they are bytes, so they have protocol lines of their own, which 439c92586 ignores:
+ * {@link EntitySchema} they are bytes, so they have protocol lines of their own:
  *
  * <pre>
  * Book protobuf event:Posted/Posted.entry shop.Entry   a place that holds a message

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  *
  * <p>Those callers get the reason of a workflow only once it is undone. A status has only the text, so the workflow's
  * owner marks every such reason that is not known to be written for the caller. One that names an exception's class needs
- * no mark, which also covers the statuses that an earlier version of Muster has sent or stored.
+ * no mark, which also covers the statuses that an earlier version of Muster has stored.
  */
 public final class Redaction {
     /** Replaces the internal reason of an undone workflow. */

@@ -69,9 +69,21 @@ public record Extensions(List<Extension> all) {
 
     /** Adds an extension, or replaces the one with the same tag. */
     public Extensions with(Extension extension) {
+        if (isEmpty()) {
+            return new Extensions(List.of(extension));
+        }
         List<Extension> changed = new ArrayList<>(without(extension.tag()).all);
         changed.add(extension);
         return new Extensions(changed);
+    }
+
+    /** Adds newer extensions, which replace those with the same tags. */
+    public Extensions withAll(Extensions newer) {
+        Extensions merged = this;
+        for (int index = 0; index < newer.all.size(); index++) {
+            merged = merged.with(newer.all.get(index));
+        }
+        return merged;
     }
 
     public Extensions without(int tag) {
@@ -82,6 +94,9 @@ public record Extensions(List<Extension> all) {
 
     /** Returns the extensions that a reader has skipped, because their tags are above the last one that it knows. */
     public Extensions above(int lastKnownTag) {
+        if (isEmpty()) {
+            return this;
+        }
         List<Extension> skipped = new ArrayList<>(0);
         for (int index = 0; index < all.size(); index++) {
             if (all.get(index).tag() > lastKnownTag) {

@@ -12,6 +12,7 @@ import java.util.Arrays;
 @Pure
 public final class FrameWriter {
     private static final int INITIAL_CAPACITY = 64;
+
     private static final int MAX_VERSION = 255;
 
     private byte[] buffer;
@@ -31,13 +32,19 @@ public final class FrameWriter {
         writeByte(version);
     }
 
-    private FrameWriter() {
-        this.buffer = new byte[INITIAL_CAPACITY];
+    private FrameWriter(byte[] start, int spareBytes) {
+        this.buffer = Arrays.copyOf(start, start.length + spareBytes);
+        this.size = start.length;
+    }
+
+    /** Continues a copy of a frame. */
+    public static FrameWriter continuing(byte[] frame) {
+        return new FrameWriter(frame, INITIAL_CAPACITY);
     }
 
     /** Starts the content of an {@link Extension}, which has no version byte. */
     static FrameWriter withoutVersion() {
-        return new FrameWriter();
+        return new FrameWriter(new byte[0], INITIAL_CAPACITY);
     }
 
     /**

@@ -105,7 +105,6 @@ public final class NodeConfig {
         roles.addAll(settings.hosting().roles());
         roles.add(ReleaseRoles.protocolRole(protocolHash));
         roles.add(MessageRoles.limitRole(merged));
-        roles.add(MessageRoles.CONTEXT_ROLE);
         roles.addAll(replicationRoles(merged));
         required.put(ROLES, List.copyOf(roles));
         required.put(

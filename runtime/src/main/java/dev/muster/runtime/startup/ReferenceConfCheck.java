@@ -14,11 +14,18 @@ import java.util.TreeMap;
 final class ReferenceConfCheck {
     /** For each module, a key that only its {@code reference.conf} defines. */
     private static final Map<String, String> PROBE_KEY_BY_MODULE = new TreeMap<>(Map.of(
-            "muster-crdt", "pekko.actor.serializers.muster-crdt",
-            "muster-membership", "muster.swim",
-            "muster-persistence", "muster.persistence",
-            "muster-runtime", "muster.cluster-name",
-            "muster-sharding", "muster.sharding"));
+            "muster-crdt",
+            "pekko.actor.serializers.muster-crdt",
+            "muster-entities",
+            "muster.once",
+            "muster-membership",
+            "muster.swim",
+            "muster-persistence",
+            "muster.persistence",
+            "muster-runtime",
+            "muster.cluster-name",
+            "muster-sharding",
+            "muster.load-balancing"));
 
     private ReferenceConfCheck() {}
 

@@ -269,13 +269,6 @@ class RequestContextTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation")
-    void a_context_cannot_be_set_for_a_thread() {
-        assertThatThrownBy(() -> ANN.call(() -> "unreached")).hasMessageContaining("withContext");
-        assertThatThrownBy(ANN::makeCurrent).hasMessageContaining("withContext");
-    }
-
-    @Test
     void the_check_refuses_asks_tells_watches_and_messages_of_another_tenant() {
         try (ApplicationKit kit = ApplicationKit.of(application(), 1)) {
             ledger(kit, "a", ANN).await(new Ledger.Claim("acme"));

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 @Pure
 public final class DrainSchedule {
     /**
-     * A node that has not announced its shards, such as a refused one of 846288a6, stops them by force after nine
+     * A node that has not announced its shards stops them by force after nine
      * seconds. So after this time, all that remain move at once.
      */
     static final Duration UNANNOUNCED_PACING = Duration.ofSeconds(3);

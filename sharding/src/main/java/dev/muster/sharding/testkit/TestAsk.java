@@ -116,6 +116,9 @@ final class TestAsk implements ExpiringAsk {
         if (answer.status() == ReplyStatus.SUCCESS) {
             completeWithDecoded(() -> protocol.decodeReply(delivery.request().getClass(), answer.value())
                     .valueEvenIfPartial());
+        } else if (answer.status() == ReplyStatus.NOT_YET) {
+            wasParked |= FailureCodec.decode(answer).outcome() == RequestOutcome.UNKNOWN;
+            resend();
         } else {
             fail(FailureCodec.decode(answer));
         }
@@ -132,7 +135,6 @@ final class TestAsk implements ExpiringAsk {
 
     @Override
     public void requestRetry(RequestDelivery request, String reason) {
-        wasParked |= FailureCodec.decode(ReplyStatus.NOT_YET, reason).outcome() == RequestOutcome.UNKNOWN;
         resend();
     }
 

@@ -9,7 +9,6 @@ import dev.muster.entityapi.protocol.UpcastRegistry;
 import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Wire;
-import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -115,9 +114,10 @@ class RequestHasherTest {
     void the_stored_form_never_changes() {
         RequestFingerprint fingerprint = hash("Add", "{\"count\":10,\"tags\":[\"a\"]}", add(10, "a"));
 
-        assertThat(HexFormat.of().formatHex(fingerprint.toBytes()))
-                .isEqualTo("000100813c839b033e4679e7000100814ec2b1a932a3c82d");
-        assertThat(RequestFingerprint.fromBytes(fingerprint.toBytes())).isEqualTo(fingerprint);
+        assertThat(fingerprint)
+                .isEqualTo(new RequestFingerprint(
+                        new RequestFingerprint.Hash(0x00010081, 0x3c839b033e4679e7L),
+                        new RequestFingerprint.Hash(0x00010081, 0x4ec2b1a932a3c82dL)));
     }
 
     private static Add add(long count, String... tags) {

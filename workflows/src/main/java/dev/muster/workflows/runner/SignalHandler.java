@@ -150,8 +150,7 @@ final class SignalHandler<P> {
                 && !context.signals().contains(name)) {
             write.remind(WorkflowReminders.ERASURE_REMINDER, retention, Workflow.forget());
         }
-        context.signals()
-                .store(write, name, signal, context.inputContext(), context.nowMillis() - progress.sinceMillis());
+        context.signals().store(write, name, signal, context.inputContext());
         return write.thenDone();
     }
 }

@@ -1,13 +1,11 @@
 package dev.muster.workflows.runner;
 
-import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.sharding.WorkflowStatus;
 import java.util.Arrays;
 
 /**
  * Marks a workflow's own rejections that have no code, whose text may quote an exception and must not reach the caller
- * of another workflow. Every release sends and stores them in this form. <b>The texts are part of the protocol and must
- * never be reworded</b>, like those of {@link FailureCodec}.
+ * of another workflow. <b>Stored replies contain these texts, so they must never be reworded.</b>
  */
 enum WorkflowMarker {
     STATUS(": WorkflowStatus[phase="),

@@ -25,19 +25,18 @@ import org.jspecify.annotations.Nullable;
  * before their step or because {@code keep} failed.
  *
  * <p>Each signal is stored as a reminder whose request is the signal, so that release checks and inspection treat it
- * like any other stored request. The workflow reads the signal when it reaches the step. The reminder also fires
- * periodically and is then set again. That matters only after a return to an older version of Muster, which does not
- * read these reminders directly and receives the signal this way.
+ * like any other stored request. The workflow reads the signal when it reaches the step. The reminder is due in a
+ * century, which keeps the workflow in the wake-up schedule, where those checks find it. One that bd94942b2 has stored fires
+ * within an hour, and is then stored again.
  *
  * <p>The reminder is named after the step for {@code waitFor}. For {@code waitForAny} it is named after the signal's
  * type, because several steps may wait for that type. A further signal of that type is named after one of those
- * steps, where an older version finds it, but serves whichever comes next.
+ * steps, but serves whichever comes next.
  */
 record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker> tracker) {
     private static final String STEP_PREFIX = WorkflowType.REMINDER_PREFIX + "signal ";
     private static final String TYPE_PREFIX = WorkflowType.REMINDER_PREFIX + "signal-type ";
-    private static final long MIN_REDELIVERY_MILLIS = 10_000;
-    private static final long MAX_REDELIVERY_MILLIS = 3_600_000;
+    private static final Duration CENTURY = Duration.ofDays(36_525);
 
     /** Returns the name of the reminder in which to store a new signal that has been accepted for a step. */
     String nameFor(StepDefinition<?, ?> step, Object signal, List<? extends StepDefinition<?, ?>> waitingSteps) {
@@ -128,9 +127,8 @@ record WorkflowSignals(TypeProtocol protocol, Supplier<@Nullable DeliveryTracker
         return current != null && current.isFiring(name);
     }
 
-    void store(Persisted<?> write, String name, Request<?, ?> signal, RequestContext ofSender, long waitedMillis) {
-        long delayMillis = Math.max(MIN_REDELIVERY_MILLIS, Math.min(waitedMillis, MAX_REDELIVERY_MILLIS));
-        ofSender.runAsCurrent(() -> write.remind(name, Duration.ofMillis(delayMillis), signal));
+    void store(Persisted<?> write, String name, Request<?, ?> signal, RequestContext ofSender) {
+        ofSender.runAsCurrent(() -> write.remind(name, CENTURY, signal));
     }
 
     /** Deletes the stored signals that have been used, and those of steps that will not run anymore. */

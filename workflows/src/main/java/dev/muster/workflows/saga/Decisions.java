@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * What an unfinished workflow has decided, so that neither a retry nor a release decides it differently. The component
  * names are part of the storage format.
  *
- * @param turn the turn in which this was stored. An earlier version of Muster drops this record or copies it unchanged,
+ * @param turn the turn in which this was stored. An earlier version of Muster may have copied this record unchanged,
  *     so it applies only while the workflow is in that turn
  * @param otherFailures the failures that were not attempts at a call, by the tag of the current step or branch
  * @param pinnedPlans the plans with which unfinished calls were first attempted, newest first

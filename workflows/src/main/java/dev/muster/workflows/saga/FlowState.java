@@ -8,9 +8,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a workflow's stored state that a plain sequence of steps does not need. Earlier versions of Muster would
- * ignore it, so it is stored only once no member runs such a version. The component names are part of the storage
- * format.
+ * The part of a workflow's stored state that a plain sequence of steps does not need. The component names are
+ * part of the storage format.
  *
  * @param passes the current pass of each step that has been or may be entered again; other steps are in pass 1
  * @param detour the step at which the workflow continues once the current step, which has failed, is resolved and

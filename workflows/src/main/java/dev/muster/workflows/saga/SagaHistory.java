@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a workflow has done recently, and why it is compensating. No decision of the {@link Saga} depends on it, so an
- * earlier version of Muster may drop it or leave it out of date. The component names are part of the storage format.
+ * What a workflow has done recently, and why it is compensating. No decision of the {@link Saga} depends on it, and in
+ * the data of an earlier version of Muster it may be missing or out of date. The component names are part of the storage format.
  *
  * @param entries the latest entries, oldest first
  * @param failure the failure that is being resolved or compensated; null if there is none

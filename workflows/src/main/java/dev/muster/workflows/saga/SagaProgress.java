@@ -21,7 +21,7 @@ import java.util.List;
  * @param done the steps that have completed and have not been compensated, in order
  * @param early the steps whose signal or result has arrived although they have not completed. A later step in this list
  *     completes as soon as it is reached. For the current step, see {@link #hasUnstoredResult}. It also has the marks of
- *     {@link Saga#recordUndo}, because an earlier version of Muster copies them unchanged in every phase
+ *     {@link Saga#recordUndo}
  */
 @Wire("Workflow.Progress")
 public record SagaProgress(
@@ -68,7 +68,7 @@ public record SagaProgress(
 
     /**
      * Returns the rate limit for which the next attempt is waiting, or an empty string. The wait is stored as a backoff
-     * with a fixed beginning of {@code trouble}, so that earlier versions of Muster can show and continue it.
+     * with a fixed beginning of {@code trouble}.
      */
     public String awaitedLimit() {
         int end = trouble.indexOf(']');

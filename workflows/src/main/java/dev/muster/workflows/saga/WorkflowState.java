@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param startedMillis the start time in epoch milliseconds, which distinguishes this run from earlier, erased runs
  *     with the same id
  * @param progress the current step and its status
- * @param flow null as long as an earlier version of Muster could continue the workflow
+ * @param flow null as long as the workflow is a plain sequence of steps
  * @param history null if an earlier version of Muster stored the state
  * @param decisions null unless the workflow is at a step, or if an earlier version of Muster stored the state
  * @param rejection null unless a rejection that was written for the caller has failed the current step or aborted the workflow
@@ -46,10 +46,9 @@ public record WorkflowState<P>(
         @Nullable WorkflowOrigin origin)
         implements ProcessState {
     /**
-     * The code of the history's failure. It is stored at the top level, because an earlier version of Muster can
-     * preserve only such components during a rollout.
+     * The code of the history's failure.
      *
-     * @param reason identifies the failure, which an earlier version may replace without updating the code
+     * @param reason identifies the failure, which an earlier version of Muster may have replaced without updating the code
      * @param textOffset the length of the paths of branches with which the reason begins
      */
     @Wire("Workflow.Rejection")
@@ -253,8 +252,7 @@ public record WorkflowState<P>(
     }
 
     /**
-     * Returns a copy with the state of a saga. A workflow that has not started is stored only for its signals, which an
-     * earlier version of Muster would discard, so it always has a flow.
+     * Returns a copy with the state of a saga. A workflow that has not started is stored only for its signals, so it always has a flow.
      */
     public WorkflowState<P> withSaga(Saga saga, @Nullable Decisions newDecisions) {
         boolean needsFlow = plan == null || !saga.flow().equals(FlowState.EMPTY);

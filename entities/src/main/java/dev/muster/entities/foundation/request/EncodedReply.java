@@ -6,6 +6,8 @@ import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.entityapi.protocol.MessageLimit;
 import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.function.Supplier;
@@ -13,27 +15,42 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The serializable outcome of a request: the encoded value on success, and otherwise a failure status with a message.
+ *
+ * @param extensions the details that the status leaves open; {@link FailureCodec} interprets those of failures
  */
-public record EncodedReply(ReplyStatus status, String text, Cbor value) implements Envelope {
+public record EncodedReply(ReplyStatus status, String text, Cbor value, Extensions extensions) implements Envelope {
     static final int MAX_TEXT_LENGTH = 2000;
 
-    private static final String READ_MARK = "r";
+    // The tags of the extensions.
+    private static final int ONLY_READ = 1;
+    static final int MAY_HAVE_RUN = 2;
+    static final int ALREADY_HANDLED = 3;
+    static final int CHALLENGE = 4;
+    static final int REFUSAL = 5;
+    static final int LAST_TAG = REFUSAL;
+
+    private static final Extensions READ_MARK = Extensions.of(Extension.optional(ONLY_READ, out -> {}));
 
     public EncodedReply {
         text = Unicode.truncate(text, MAX_TEXT_LENGTH);
+    }
+
+    /** Creates a reply without extensions. */
+    public EncodedReply(ReplyStatus status, String text, Cbor value) {
+        this(status, text, value, Extensions.NONE);
     }
 
     public static EncodedReply success(Cbor value) {
         return new EncodedReply(ReplyStatus.SUCCESS, "", value);
     }
 
-    /** See {@link ExpiringAsk#markAsRead}. A node of 439c92586 neither sets nor reads the mark. */
+    /** See {@link ExpiringAsk#markAsRead}. */
     public EncodedReply markedAsRead() {
-        return status == ReplyStatus.SUCCESS ? new EncodedReply(status, READ_MARK, value) : this;
+        return status == ReplyStatus.SUCCESS ? new EncodedReply(status, text, value, READ_MARK) : this;
     }
 
     boolean hasReadMark() {
-        return status == ReplyStatus.SUCCESS && text.equals(READ_MARK);
+        return extensions.find(ONLY_READ) != null;
     }
 
     public static EncodedReply failure(ReplyStatus status, String text) {

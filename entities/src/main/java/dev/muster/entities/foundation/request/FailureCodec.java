@@ -5,6 +5,9 @@ import static dev.muster.sharding.RequestOutcome.UNKNOWN;
 
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.spi.RejectionCodes;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
@@ -15,23 +18,15 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates between typed failures and their form on the wire and in the store: a status, a text and a value.
+ * Translates between typed failures and their form on the wire and in the store: a status, a text, a value and extensions.
+ * No other class may interpret these. Only two endings of a text have a meaning: {@code OVERTAKEN} and the probes.
  *
- * <p>The statuses are too coarse for some decisions, and earlier releases reject a status that they do not know. The
- * finer distinctions therefore travel in the text or the value. <b>The texts in this class are part of the protocol and
- * must never be reworded.</b> No other class may interpret the text of a failure.
- *
- * <p>Each marker counts only under its own status. A handler chooses the text of a {@link ReplyStatus#REJECTED} reply,
- * so that text is never examined, and the distinctions between rejections are in the value, which a handler cannot set.
- *
- * <p>The value of a rejection with a code is the byte {@code CODED}, the length of the code, and the code in ASCII. What
- * follows is ignored, so a stored reply can append its {@link RequestFingerprint}. Every release takes a stored value of
- * exactly a fingerprint's size for a fingerprint, so such a value gets one byte of padding. The first byte is
- * {@code CODED_AND_APPLIED} instead if the request has taken effect, as the run of an undone workflow has.
+ * <p>The value of a rejection with a code is the byte {@code CODED}, the length of the code, and the code in ASCII. A stored
+ * one may have padding after that. The first byte is {@code CODED_AND_APPLIED} instead if the request has taken effect, as
+ * the run of an undone workflow has.
  */
 public final class FailureCodec {
     private static final byte KEY_REUSED = 1;
@@ -40,18 +35,12 @@ public final class FailureCodec {
     private static final byte CODED_AND_APPLIED = 4;
     private static final int CODE_OFFSET = 2;
 
-    private static final String HANDLED = "handled";
     private static final String REFUSED = "refused by checkRequests(...): ";
-    private static final String NOTHING_DONE = "; nothing was done";
     private static final String OVERTAKEN = "; nothing was done, and later requests have gone ahead";
-    private static final String EVICTED = " requests waiting for a deferred reply";
     private static final Pattern PROBES = Pattern.compile(" \\[waits for ([0-9a-f]{1,16}(?: [0-9a-f]{1,16}){0,31})]$");
 
-    /** The endings of the texts that return a parked request. Each follows the entity's label. */
-    private static final List<String> RETURN_ENDINGS = Arrays.stream(ReturnCause.values())
-            .map(cause -> cause.text)
-            .flatMap(text -> Stream.of("] " + text, "] " + text + NOTHING_DONE))
-            .toList();
+    private static final Extensions MAY_HAVE_RUN =
+            Extensions.of(Extension.required(EncodedReply.MAY_HAVE_RUN, out -> {}));
 
     /** Why a request whose handler has run and deferred its reply is returned to its sender for a retry. */
     public enum ReturnCause {
@@ -101,8 +90,7 @@ public final class FailureCodec {
         if (code == null) {
             return EncodedReply.failure(ReplyStatus.REJECTED, text);
         }
-        int size = CODE_OFFSET + code.length();
-        ByteBuffer value = ByteBuffer.allocate(size == RequestFingerprint.BYTES ? size + 1 : size)
+        ByteBuffer value = ByteBuffer.allocate(CODE_OFFSET + code.length())
                 .put(isApplied ? CODED_AND_APPLIED : CODED)
                 .put((byte) code.length())
                 .put(code.getBytes(StandardCharsets.US_ASCII));
@@ -112,9 +100,8 @@ public final class FailureCodec {
     /** Returns the code in the value of a rejection, or null if it has none or a malformed one. */
     public static @Nullable String decodeCode(Cbor value) {
         byte[] bytes = value.bytes();
-        if (bytes.length <= CODE_OFFSET
-                || bytes.length == RequestFingerprint.BYTES
-                || (bytes[0] != CODED && bytes[0] != CODED_AND_APPLIED)) {
+        if (bytes.length <= CODE_OFFSET || (bytes[0] != CODED && bytes[0] != CODED_AND_APPLIED)) {
+
             return null;
         }
         int length = Byte.toUnsignedInt(bytes[1]);
@@ -140,19 +127,23 @@ public final class FailureCodec {
 
     /** Encodes {@link InboxNotice.AlreadyHandled}. */
     public static EncodedReply alreadyHandled() {
-        return EncodedReply.failure(ReplyStatus.FORGOTTEN, HANDLED);
+        return notice("the message was already handled", Extension.required(EncodedReply.ALREADY_HANDLED, out -> {}));
     }
 
     /** Encodes {@link InboxNotice.Challenge}. */
     public static EncodedReply challenge(long token) {
-        return EncodedReply.failure(ReplyStatus.FORGOTTEN, Long.toString(token));
+        return notice(
+                "the receiver asks whether the message is still pending",
+                Extension.required(EncodedReply.CHALLENGE, out -> out.writeFixed64(token)));
     }
 
-    /** Encodes {@link InboxNotice.Refused}. Earlier releases take it for a challenge, and return the token. */
+    /** Encodes {@link InboxNotice.Refused}. */
     public static EncodedReply refused(long token, String reason) {
-        String text = Unicode.truncate(REFUSED + reason, EncodedReply.MAX_TEXT_LENGTH);
-        return new EncodedReply(
-                ReplyStatus.FORGOTTEN, Long.toString(token), new Cbor(text.getBytes(StandardCharsets.UTF_8)));
+        return notice(REFUSED + reason, Extension.required(EncodedReply.REFUSAL, out -> out.writeFixed64(token)));
+    }
+
+    private static EncodedReply notice(String text, Extension notice) {
+        return new EncodedReply(ReplyStatus.FORGOTTEN, text, Cbor.EMPTY, Extensions.of(notice));
     }
 
     /** Returns whether the description of a message's last failure is that of {@link InboxNotice.Refused}. */
@@ -168,8 +159,9 @@ public final class FailureCodec {
 
     /** Encodes the failure of a parked request that has to make room for a newer one. */
     public static EncodedReply evicted(String entityLabel, int limit, boolean isKeyed) {
-        return EncodedReply.failure(
-                ReplyStatus.OVERLOADED, entityLabel + " has more than " + limit + (isKeyed ? " keyed" : "") + EVICTED);
+        String text = entityLabel + " has more than " + limit + (isKeyed ? " keyed" : "")
+                + " requests waiting for a deferred reply";
+        return new EncodedReply(ReplyStatus.OVERLOADED, text, Cbor.EMPTY, MAY_HAVE_RUN);
     }
 
     /** Returns the text of a {@link ReplyStatus#NOT_OWNER} reply with the reason {@link FailureReason#OVERTAKEN}. */
@@ -177,9 +169,9 @@ public final class FailureCodec {
         return appendMarker(text, OVERTAKEN);
     }
 
-    /** Returns the text with which {@link ReplyTo#requestRetry} returns a parked request. */
-    public static String returnText(RequestDelivery parked, ReturnCause cause) {
-        return parked.label() + " " + cause.text;
+    /** Returns a parked request to its sender for a retry. */
+    public static EncodedReply returned(RequestDelivery parked, ReturnCause cause) {
+        return new EncodedReply(ReplyStatus.NOT_YET, parked.label() + " " + cause.text, Cbor.EMPTY, MAY_HAVE_RUN);
     }
 
     /** Shortens the text if necessary, because a reply that is too long loses its end. */
@@ -189,15 +181,16 @@ public final class FailureCodec {
 
     /** Decodes a reply that is not a success. */
     public static RequestFailure decode(EncodedReply reply) {
-        return decode(reply.status(), reply.text(), reply.value());
+        return decode(reply.status(), reply.text(), reply.value(), reply.extensions());
     }
 
     /** Decodes a failure that has not left this node, and whose text has therefore not been shortened. */
     public static RequestFailure decode(ReplyStatus status, String text) {
-        return decode(status, text, Cbor.EMPTY);
+        return decode(status, text, Cbor.EMPTY, Extensions.NONE);
     }
 
-    private static RequestFailure decode(ReplyStatus status, String text, Cbor value) {
+    private static RequestFailure decode(ReplyStatus status, String text, Cbor value, Extensions extensions) {
+        RequestOutcome unlessParked = unknownIf(extensions.find(EncodedReply.MAY_HAVE_RUN) != null);
         return switch (status) {
             case SUCCESS -> throw new AssertionError("SUCCESS is not a failure: " + text);
             case REJECTED ->
@@ -212,25 +205,16 @@ public final class FailureCodec {
             case ENTITY_FAILED -> new RequestFailure(FailureReason.ENTITY_FAILED, UNKNOWN, text, null);
             case WRITE_FAILED -> new RequestFailure(FailureReason.WRITE_FAILED, UNKNOWN, text, null);
             case UNSERIALIZABLE -> new RequestFailure(FailureReason.UNSERIALIZABLE, UNKNOWN, text, null);
-            case OVERLOADED ->
-                new RequestFailure(
-                        FailureReason.OVERLOADED, unknownIf(text.endsWith(EVICTED)), text, decodeProbes(text));
+            case OVERLOADED -> new RequestFailure(FailureReason.OVERLOADED, unlessParked, text, decodeProbes(text));
             case NOT_OWNER, NOT_YET ->
                 new RequestFailure(
                         status == ReplyStatus.NOT_OWNER && text.endsWith(OVERTAKEN)
                                 ? FailureReason.OVERTAKEN
                                 : FailureReason.UNAVAILABLE,
-                        unknownIf(RETURN_ENDINGS.stream().anyMatch(text::endsWith)),
+                        unlessParked,
                         text,
                         null);
-            case FORGOTTEN ->
-                value.size() > 0 && decodeForgotten(text) instanceof InboxNotice.Challenge challenge
-                        ? new RequestFailure(
-                                FailureReason.REJECTED,
-                                NOT_APPLIED,
-                                new String(value.bytes(), StandardCharsets.UTF_8),
-                                new InboxNotice.Refused(challenge.token()))
-                        : new RequestFailure(FailureReason.KEY_EXPIRED, UNKNOWN, text, decodeForgotten(text));
+            case FORGOTTEN -> decodeForgotten(text, extensions);
         };
     }
 
@@ -255,14 +239,16 @@ public final class FailureCodec {
                 : null;
     }
 
-    private static @Nullable InboxNotice decodeForgotten(String text) {
-        if (text.equals(HANDLED)) {
-            return new InboxNotice.AlreadyHandled();
+    private static RequestFailure decodeForgotten(String text, Extensions extensions) {
+        FrameReader refusal = extensions.find(EncodedReply.REFUSAL);
+        if (refusal != null) {
+            return new RequestFailure(
+                    FailureReason.REJECTED, NOT_APPLIED, text, new InboxNotice.Refused(refusal.readFixed64()));
         }
-        try {
-            return new InboxNotice.Challenge(Long.parseLong(text));
-        } catch (NumberFormatException sentence) { // The reply to a caller whose idempotency key has expired.
-            return null;
-        }
+        FrameReader challenge = extensions.find(EncodedReply.CHALLENGE);
+        InboxNotice notice = challenge != null
+                ? new InboxNotice.Challenge(challenge.readFixed64())
+                : extensions.find(EncodedReply.ALREADY_HANDLED) != null ? new InboxNotice.AlreadyHandled() : null;
+        return new RequestFailure(FailureReason.KEY_EXPIRED, UNKNOWN, text, notice);
     }
 }

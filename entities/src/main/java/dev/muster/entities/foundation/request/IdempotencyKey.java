@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param text the key, of 1 to 200 characters
  * @param firstTriedMillis the time of the first attempt, by the caller's clock
- * @param fingerprint identifies the request's content and its caller; null if 439c92586 has sent or stored it without one
+ * @param fingerprint identifies the request's content and its caller; null if its reply was stored without one
  */
 public record IdempotencyKey(
         String text, long firstTriedMillis, @Nullable RequestFingerprint fingerprint) implements DeliveryKey {
@@ -41,7 +41,7 @@ public record IdempotencyKey(
 
     /**
      * Returns the key for resending a request without a key that has already started a process. Such a copy may only
-     * join that process. The time 0 leaves no tombstone, and makes earlier releases treat it like the original.
+     * join that process. The time 0 leaves no tombstone.
      */
     static IdempotencyKey forRejoin(long uniqueNumber) {
         return new IdempotencyKey(REJOIN_PREFIX + Long.toHexString(uniqueNumber), 0);

@@ -38,7 +38,7 @@ public interface ReplyTo {
 
     /**
      * Reports that the request cannot be completed yet. The sending node retries an ask for a limited time.
-     * The request counts as not applied, unless the reason comes from {@link FailureCodec#returnText}.
+     * The request counts as not applied; for one whose handler has run, see {@link FailureCodec#returned}.
      */
     void requestRetry(RequestDelivery request, String reason);
 

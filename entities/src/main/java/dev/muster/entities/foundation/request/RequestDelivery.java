@@ -5,6 +5,7 @@ import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.Objects;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param sender the entity that has sent the request, if any; it is not sent to other nodes
  * @param senderStay identifies the time that this entity's shard has spent on the sending node, so that a later owner
  *     can find out whether the entity has left since; {@link #NO_STAY} if the sender is no entity
+ * @param skipped the extensions that a newer release has sent, which stay with a tell that is handed back
  */
 public record RequestDelivery(
         String entityType,
@@ -35,7 +37,8 @@ public record RequestDelivery(
         RequestContext context,
         Purpose purpose,
         @Nullable EntityName sender,
-        int senderStay) {
+        int senderStay,
+        Extensions skipped) {
 
     public static final int NO_STAY = 0;
 
@@ -128,7 +131,8 @@ public record RequestDelivery(
                 RequestContext.empty(),
                 Purpose.CALL,
                 null,
-                NO_STAY);
+                NO_STAY,
+                Extensions.NONE);
     }
 
     /** Creates a delivery for a request that is encoded or has no large components. */
@@ -174,7 +178,8 @@ public record RequestDelivery(
                 context,
                 purpose,
                 sender,
-                senderStay);
+                senderStay,
+                skipped);
     }
 
     RequestDelivery withKey(DeliveryKey newKey) {
@@ -189,7 +194,8 @@ public record RequestDelivery(
                 context,
                 purpose,
                 sender,
-                senderStay);
+                senderStay,
+                skipped);
     }
 
     /** Returns the purpose that another node gets, which takes the place of the {@link #sender}. */
@@ -229,7 +235,8 @@ public record RequestDelivery(
                         context,
                         newPurpose,
                         sender,
-                        senderStay);
+                        senderStay,
+                        skipped);
     }
 
     public RequestDelivery withSender(@Nullable EntityName newSender) {
@@ -250,7 +257,26 @@ public record RequestDelivery(
                         context,
                         purpose,
                         newSender,
-                        stay);
+                        stay,
+                        skipped);
+    }
+
+    public RequestDelivery withSkipped(Extensions extensions) {
+        return extensions.equals(skipped)
+                ? this
+                : new RequestDelivery(
+                        entityType,
+                        entityId,
+                        request,
+                        replyTo,
+                        key,
+                        trace,
+                        payloadBytes,
+                        context,
+                        purpose,
+                        sender,
+                        senderStay,
+                        extensions);
     }
 
     public boolean isTell() {
@@ -283,7 +309,8 @@ public record RequestDelivery(
                         newContext,
                         purpose,
                         sender,
-                        senderStay);
+                        senderStay,
+                        skipped);
     }
 
     /** Returns what the memory budget is charged while this request waits. */

@@ -2,12 +2,13 @@ package dev.muster.entities.foundation.request;
 
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.protocol.TypeProtocol;
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.RequestContext;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.Base64;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -19,18 +20,15 @@ import org.jspecify.annotations.Nullable;
  * change a default or add an upcast. And different bodies can decode to one request: a set has no order, and a
  * constructor may normalize its arguments.
  *
- * <p>The caller is a hash of the request's context, and one of its principal if it has any. The encoding is that of
- * 439c92586, which has no field for the context. A request without a body has the context in the body's place. For one
- * with a body, frames and stored records carry the context {@linkplain #separateContext separately}.
+ * <p>The caller is a hash of the request's context, and one of its principal if it has any. A request without a body has the
+ * context in the body's place, and one with a body has it {@linkplain #separateContext separately}.
  *
- * <p>A request from an entity also has a hash of that entity, which is stored in the place of the principal. It lets the
- * entity resume the request after it has lost the context. A host of 439c92586 stores no sender, so a request that is known
- * to come from no entity has a mark in that place.
+ * <p>A request from an entity also has a hash of that entity. It lets the entity resume the request after it has lost the
+ * context. Replies that 439c92586 has stored lack the sender, so a request that is known to come from no entity has a mark.
  */
 public final class RequestFingerprint {
-    static final int BYTES = 2 * (Integer.BYTES + Long.BYTES);
 
-    /** The principal of a request from Java code, and the context of one that 439c92586 has sent or stored. */
+    /** The principal of a request from Java code, and the context of one whose reply 439c92586 has stored. */
     public static final long UNKNOWN = 0;
 
     private static final long ANONYMOUS = 1;
@@ -43,16 +41,12 @@ public final class RequestFingerprint {
     private static final long NO_ENTITY = 2;
 
     private static final int NO_BODY_VERSION = 0x8000_0001;
-    private static final int BYTES_WITH_CALLER = 1 + BYTES + Long.BYTES;
 
     private final Hash body;
     private final Hash value;
     private final long principal;
     private final long context;
     private final long sender;
-
-    /** Cached, because a durable entity writes its stored replies with every state. */
-    private @Nullable String storedText;
 
     /**
      * The hash of one form of a request.
@@ -90,7 +84,7 @@ public final class RequestFingerprint {
 
     /**
      * Returns the fingerprint of a request from Java code, which has no body. The start of a process has its value in the
-     * body's place, because 439c92586 would take an equal context there for an equal plan.
+     * body's place too, as in the fingerprints that are stored.
      *
      * @param isOwnWork whether an entity sends the request by itself, and not for the sender of another
      */
@@ -163,7 +157,7 @@ public final class RequestFingerprint {
         return sender != UNKNOWN && sender != NO_ENTITY;
     }
 
-    /** Returns whether this is what a host of 439c92586 keeps of an entity's request. */
+    /** Returns whether this is what 439c92586 has stored of an entity's request. */
     private boolean mayHaveLostSender() {
         return sender == UNKNOWN && !hasPrincipal() && !hasBody();
     }
@@ -172,7 +166,7 @@ public final class RequestFingerprint {
         return body.version() != NO_BODY_VERSION;
     }
 
-    /** Returns the hash of the context if the encodings of this class lack it, and otherwise {@link #UNKNOWN}. */
+    /** Returns the hash of the context if the request has a body, and otherwise {@link #UNKNOWN}. */
     public long separateContext() {
         return hasBody() ? context : UNKNOWN;
     }
@@ -235,48 +229,23 @@ public final class RequestFingerprint {
         return protocol.anyEarlierFormMatches(request, form -> Hash.of(form).equals(value));
     }
 
-    /** Returns {@link #toStoredBytes} in Base64. */
-    public String toStoredText() {
-        String text = storedText;
-        if (text == null) {
-            text = Base64.getEncoder().encodeToString(toStoredBytes());
-            storedText = text;
-        }
-        return text;
+    void write(FrameWriter out) {
+        out.writeFixed64((long) body.version() << Integer.SIZE | Integer.toUnsignedLong(value.version()))
+                .writeFixed64(body.content())
+                .writeFixed64(value.content())
+                .writeZigzag(principal)
+                .writeZigzag(separateContext())
+                .writeVarint(sender);
     }
 
-    /** Adds the principal or the sender, if any. The leading zero cannot be mistaken for the start of a rejection's code. */
-    public byte[] toStoredBytes() {
-        return hasPrincipal() || sender != UNKNOWN
-                ? ByteBuffer.allocate(BYTES_WITH_CALLER)
-                        .put((byte) 0)
-                        .put(toBytes())
-                        .putLong(hasPrincipal() ? principal : sender)
-                        .array()
-                : toBytes();
-    }
-
-    /** Returns the two hashes, in the form that every release reads. */
-    public byte[] toBytes() {
-        return ByteBuffer.allocate(BYTES)
-                .putInt(body.version())
-                .putLong(body.content())
-                .putInt(value.version())
-                .putLong(value.content())
-                .array();
-    }
-
-    /** Reverses both encodings. Returns null for any other length, which leaves room for another format. */
-    public static @Nullable RequestFingerprint fromBytes(byte[] bytes) {
-        boolean hasCaller = bytes.length == BYTES_WITH_CALLER && bytes[0] == 0;
-        if (bytes.length != BYTES && !hasCaller) {
-            return null;
-        }
-        ByteBuffer in = ByteBuffer.wrap(bytes).position(hasCaller ? 1 : 0);
-        RequestFingerprint content =
-                new RequestFingerprint(new Hash(in.getInt(), in.getLong()), new Hash(in.getInt(), in.getLong()));
-        long caller = hasCaller ? in.getLong() : UNKNOWN;
-        return caller < 0 ? content.withPrincipal(caller) : content.withSender(caller);
+    static RequestFingerprint read(FrameReader in) {
+        long versions = in.readFixed64();
+        Hash body = new Hash((int) (versions >> Integer.SIZE), in.readFixed64());
+        Hash value = new Hash((int) versions, in.readFixed64());
+        long principal = in.readZigzag();
+        long separateContext = in.readZigzag();
+        long context = body.version() == NO_BODY_VERSION ? body.content() : separateContext;
+        return new RequestFingerprint(body, value, principal, context, in.readVarintAtMost(Long.MAX_VALUE));
     }
 
     @Override

@@ -4,12 +4,16 @@ import dev.muster.entities.foundation.observation.TraceContext;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.WireCodec;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.sharding.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the fields that several frame types share. The read methods throw {@link MalformedFrameException} on
@@ -57,6 +61,28 @@ public final class WireFields {
         return in.readString(TraceContext.MAX_LENGTH);
     }
 
+    /** Adds an extension with a request context, unless that is empty. */
+    public static Extensions withContext(Extensions extensions, int tag, RequestContext context) {
+        return context.isEmpty()
+                ? extensions
+                : extensions.with(Extension.required(tag, out -> out.writeString(ContextText.encode(context))));
+    }
+
+    public static RequestContext contextIn(Extensions extensions, int tag) {
+        FrameReader content = extensions.find(tag);
+        return content == null ? RequestContext.empty() : ContextText.read(content);
+    }
+
+    /** Adds an extension with a {@link TraceContext}, unless that is empty. */
+    public static Extensions withTrace(Extensions extensions, int tag, String trace) {
+        return trace.isEmpty() ? extensions : extensions.with(Extension.optional(tag, out -> out.writeString(trace)));
+    }
+
+    public static String traceIn(Extensions extensions, int tag) {
+        FrameReader content = extensions.find(tag);
+        return content == null ? TraceContext.NONE : readTrace(content);
+    }
+
     public static int readShard(FrameReader in) {
         return (int) in.readVarintAtMost(Integer.MAX_VALUE);
     }
@@ -78,24 +104,48 @@ public final class WireFields {
     }
 
     public static void write(EncodedReply answer, FrameWriter out) {
+        answer.extensions().write(out);
+        writeWithoutExtensions(answer, out);
+    }
+
+    public static EncodedReply readReply(FrameReader in) {
+        Extensions extensions = Extensions.read(in, EncodedReply.LAST_TAG);
+        return new EncodedReply(readStatus(in), readText(in), readCbor(in), extensions);
+    }
+
+    /** Writes a reply as the formats of version 1 have it. */
+    public static void writeWithoutExtensions(EncodedReply answer, FrameWriter out) {
         out.writeVarint(answer.status().code())
                 .writeString(answer.text())
                 .writeBytes(answer.value().bytes());
     }
 
-    public static EncodedReply readReply(FrameReader in) {
+    public static EncodedReply readReplyWithoutExtensions(FrameReader in) {
         return new EncodedReply(readStatus(in), readText(in), readCbor(in));
     }
 
-    /** Writes a key without its fingerprint, which each format keeps where earlier releases ignore it. */
     public static void write(IdempotencyKey key, FrameWriter out) {
-        out.writeString(key.text()).writeZigzag(key.firstTriedMillis());
+        RequestFingerprint fingerprint = key.fingerprint();
+        out.writeString(key.text()).writeZigzag(key.firstTriedMillis()).writeVarint(fingerprint == null ? 0 : 1);
+        if (fingerprint != null) {
+            fingerprint.write(out);
+        }
     }
 
     public static IdempotencyKey readIdempotencyKey(FrameReader in) {
         String text = readName(in);
+        long firstTriedMillis = in.readZigzag();
+        return toKey(text, firstTriedMillis, in.readVarintAtMost(1) == 0 ? null : RequestFingerprint.read(in));
+    }
+
+    /** Reads a key as the formats of version 1 have it. */
+    public static IdempotencyKey readKeyWithoutFingerprint(FrameReader in) {
+        return toKey(readName(in), in.readZigzag(), null);
+    }
+
+    private static IdempotencyKey toKey(String text, long firstTriedMillis, @Nullable RequestFingerprint fingerprint) {
         try {
-            return new IdempotencyKey(text, in.readZigzag());
+            return new IdempotencyKey(text, firstTriedMillis, fingerprint);
         } catch (IllegalArgumentException malformed) {
             throw new MalformedFrameException(String.valueOf(malformed.getMessage()));
         }

@@ -1,11 +1,11 @@
 package dev.muster.entities.foundation.watch;
 
-import dev.muster.entities.foundation.request.ContextText;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.WatchKey;
 import dev.muster.entities.foundation.request.WireFields;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -33,7 +33,10 @@ public record PollResult(
 
     public static final int MAX_BYTES = 128 << 10;
 
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
+
+    /** The only tag of an entry's extensions. Those of the whole result are the reply's. */
+    private static final int CONTEXT = 1;
 
     /** The reasons in the order of their codes, which start at 1 and must never change. */
     private static final List<GapReason> GAP_CODES = List.of(
@@ -70,9 +73,7 @@ public record PollResult(
         out.writeVarint(gap == null ? 0 : GAP_CODES.indexOf(gap) + 1).writeVarint(entries.size());
         for (Entry entry : entries) {
             WireFields.write(entry.value(), out.writeVarint(entry.sequenceNr()));
-        }
-        if (entries.stream().anyMatch(entry -> !entry.context().isEmpty())) { // Earlier releases ignore what follows.
-            entries.forEach(entry -> out.writeString(ContextText.encode(entry.context())));
+            WireFields.withContext(Extensions.NONE, CONTEXT, entry.context()).write(out);
         }
         return EncodedReply.success(new Cbor(out.toBytes()));
     }
@@ -89,13 +90,13 @@ public record PollResult(
         long upTo = in.readZigzag();
         long head = in.readZigzag();
         int gapCode = (int) in.readVarintAtMost(GAP_CODES.size());
-        List<Entry> entries =
-                in.readList(MAX_ENTRIES, 3, entry -> new Entry(entry.readVarint(), WireFields.readEncoded(entry)));
-        if (in.remaining() > 0) {
-            entries = entries.stream()
-                    .map(entry -> new Entry(entry.sequenceNr(), entry.value(), ContextText.read(in)))
-                    .toList();
-        }
+        List<Entry> entries = in.readList(
+                MAX_ENTRIES,
+                3,
+                entry -> new Entry(
+                        entry.readVarint(),
+                        WireFields.readEncoded(entry),
+                        WireFields.contextIn(Extensions.read(entry, CONTEXT), CONTEXT)));
         return new PollResult(epoch, after, upTo, head, gapCode == 0 ? null : GAP_CODES.get(gapCode - 1), entries);
     }
 }

@@ -135,7 +135,7 @@ class AskOutcomeTest {
         PendingAsk<String> ask = asks.newAsk(new RecordingTarget(), "id", String.class, LONG);
         RequestDelivery delivery = new RequestDelivery("Type", "id", "request", ask);
         ask.setDelivery(delivery);
-        ask.requestRetry(delivery, FailureCodec.returnText(delivery, FailureCodec.ReturnCause.STOPPED));
+        ask.replyEncoded(FailureCodec.returned(delivery, FailureCodec.ReturnCause.STOPPED));
         return ask;
     }
 

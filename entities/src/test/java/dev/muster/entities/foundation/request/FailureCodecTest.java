@@ -22,6 +22,7 @@ import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -29,9 +30,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Pins the bytes of failures. Earlier releases send and read them, so a row here must never change. */
+/** Pins the bytes of failures. Stores and the nodes of other releases have them, so a row here must never change. */
 class FailureCodecTest {
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
+    private static final String MAY_HAVE_RUN = "010500";
 
     static List<Arguments> frozenReplies() {
         return List.of(
@@ -49,13 +51,13 @@ class FailureCodecTest {
                 arguments(plain(ReplyStatus.OVERLOADED), frame(5, "x"), OVERLOADED, NOT_APPLIED, null),
                 arguments(
                         FailureCodec.evicted("T [a]", 7, false),
-                        frame(5, "T [a] has more than 7 requests waiting for a deferred reply"),
+                        frame(MAY_HAVE_RUN, 5, "T [a] has more than 7 requests waiting for a deferred reply"),
                         OVERLOADED,
                         UNKNOWN,
                         null),
                 arguments(
                         FailureCodec.evicted("T [a]", 7, true),
-                        frame(5, "T [a] has more than 7 keyed requests waiting for a deferred reply"),
+                        frame(MAY_HAVE_RUN, 5, "T [a] has more than 7 keyed requests waiting for a deferred reply"),
                         OVERLOADED,
                         UNKNOWN,
                         null),
@@ -78,52 +80,50 @@ class FailureCodecTest {
                         UNAVAILABLE,
                         NOT_APPLIED,
                         null),
-                arguments(
-                        EncodedReply.failure(
-                                ReplyStatus.NOT_OWNER,
-                                returned(ReturnCause.STOPPED).text() + "; nothing was done"),
-                        frame(6, "T [a] was stopped before it replied; nothing was done"),
-                        UNAVAILABLE,
-                        UNKNOWN,
-                        null),
                 arguments(plain(ReplyStatus.NOT_YET), frame(7, "x"), UNAVAILABLE, NOT_APPLIED, null),
                 arguments(
                         returned(ReturnCause.STOPPED),
-                        frame(7, "T [a] was stopped before it replied"),
+                        frame(MAY_HAVE_RUN, 7, "T [a] was stopped before it replied"),
                         UNAVAILABLE,
                         UNKNOWN,
                         null),
                 arguments(
                         returned(ReturnCause.WRITE_POSTPONED),
-                        frame(7, "T [a] cannot yet store the write that its reply depends on"),
+                        frame(MAY_HAVE_RUN, 7, "T [a] cannot yet store the write that its reply depends on"),
                         UNAVAILABLE,
                         UNKNOWN,
                         null),
                 arguments(
                         returned(ReturnCause.WRITE_DISCARDED),
-                        frame(7, "T [a] has discarded the write that its reply depended on"),
+                        frame(MAY_HAVE_RUN, 7, "T [a] has discarded the write that its reply depended on"),
                         UNAVAILABLE,
                         UNKNOWN,
                         null),
                 arguments(
                         returned(ReturnCause.SUPERSEDED),
-                        frame(7, "T [a] has received a later message"),
+                        frame(MAY_HAVE_RUN, 7, "T [a] has received a later message"),
                         UNAVAILABLE,
                         UNKNOWN,
                         null),
                 arguments(plain(ReplyStatus.FORGOTTEN), frame(8, "x"), KEY_EXPIRED, UNKNOWN, null),
                 arguments(
                         FailureCodec.alreadyHandled(),
-                        frame(8, "handled"),
+                        frame("010700", 8, "the message was already handled"),
                         KEY_EXPIRED,
                         UNKNOWN,
                         new InboxNotice.AlreadyHandled()),
                 arguments(
                         FailureCodec.challenge(-42),
-                        frame(8, "-42"),
+                        frame("010908ffffffffffffffd6", 8, "the receiver asks whether the message is still pending"),
                         KEY_EXPIRED,
                         UNKNOWN,
-                        new InboxNotice.Challenge(-42)));
+                        new InboxNotice.Challenge(-42)),
+                arguments(
+                        FailureCodec.refused(-42, "x"),
+                        frame("010b08ffffffffffffffd6", 8, "refused by checkRequests(...): x"),
+                        REJECTED,
+                        NOT_APPLIED,
+                        new InboxNotice.Refused(-42)));
     }
 
     @ParameterizedTest
@@ -168,13 +168,18 @@ class FailureCodecTest {
 
     private static EncodedReply returned(ReturnCause cause) {
         RequestDelivery parked = new RequestDelivery("T", "a", "request", ReplyTo.IGNORE);
-        return EncodedReply.failure(ReplyStatus.NOT_YET, FailureCodec.returnText(parked, cause));
+        return FailureCodec.returned(parked, cause);
+    }
+
+    private static byte[] frame(int status, String text, byte... value) {
+        return frame("00", status, text, value);
     }
 
     /** Builds a frame without the codec. Each length fits into one byte. */
-    private static byte[] frame(int status, String text, byte... value) {
-        return ByteBuffer.allocate(4 + text.length() + value.length)
+    private static byte[] frame(String extensionsInHex, int status, String text, byte... value) {
+        return ByteBuffer.allocate(4 + extensionsInHex.length() / 2 + text.length() + value.length)
                 .put((byte) VERSION)
+                .put(HexFormat.of().parseHex(extensionsInHex))
                 .put((byte) status)
                 .put((byte) text.length())
                 .put(text.getBytes(US_ASCII))

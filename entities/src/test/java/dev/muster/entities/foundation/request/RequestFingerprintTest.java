@@ -1,9 +1,10 @@
 package dev.muster.entities.foundation.request;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.entities.foundation.request.RequestFingerprint.Hash;
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
 import dev.muster.sharding.RequestContext;
 import org.junit.jupiter.api.Test;
 
@@ -26,11 +27,15 @@ class RequestFingerprintTest {
     }
 
     private static RequestFingerprint storedByOldHost(RequestFingerprint sent) {
-        return requireNonNull(RequestFingerprint.fromBytes(sent.toBytes()));
+        return sent.withPrincipal(RequestFingerprint.UNKNOWN)
+                .withSender(RequestFingerprint.UNKNOWN)
+                .withSeparateContext(RequestFingerprint.UNKNOWN);
     }
 
     private static RequestFingerprint storedByNewHost(RequestFingerprint sent) {
-        return requireNonNull(RequestFingerprint.fromBytes(sent.toStoredBytes()));
+        FrameWriter out = new FrameWriter(1);
+        sent.write(out);
+        return RequestFingerprint.read(new FrameReader(out.finish(), 1));
     }
 
     @Test

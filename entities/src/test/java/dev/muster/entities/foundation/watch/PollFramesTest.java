@@ -48,7 +48,7 @@ class PollFramesTest {
         PollResult result = new PollResult(0, 1, 2, 3, reason, List.of());
 
         assertThat(HexFormat.of().formatHex(result.toReply().value().bytes()))
-                .isEqualTo("01" + "0000000000000000" + "020406" + code + "00");
+                .isEqualTo("02" + "0000000000000000" + "020406" + code + "00");
     }
 
     @Test

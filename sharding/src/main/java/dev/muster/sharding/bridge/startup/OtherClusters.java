@@ -46,7 +46,7 @@ public final class OtherClusters {
     /** The key for the cluster that runs without a type, although {@code hosted-by} still names it for its data. */
     private static final String RELEASED_BY = "released-by";
 
-    /** The key for the cluster that owns a built-in type. Nodes of 439c92586 overwrite {@code hosted-by} at each start. */
+    /** The key for the cluster that owns a built-in type. */
     private static final String OWNED_BY = "owned-by";
 
     private static final String CLUSTER_ID = "cluster-id";

@@ -6,6 +6,7 @@ import dev.muster.entities.entity.RememberedEntities;
 import dev.muster.entities.entity.RememberedEntitiesActor;
 import dev.muster.entities.journal.SystemStore;
 import dev.muster.entityapi.protocol.Envelope;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.placement.TypePlacement;
 import java.util.ArrayList;
@@ -184,7 +185,7 @@ final class ShardLists {
         if (kind == Kind.REMEMBERED_ENTITIES) {
             Set<String> marked = new TreeSet<>(entries.keySet());
             marked.removeIf(id -> !Long.valueOf(MARKED).equals(entries.get(id)));
-            return RememberedEntities.adding(type, entries.keySet(), marked);
+            return RememberedEntities.adding(type, entries.keySet(), marked, Extensions.NONE);
         }
         return new WakeupEntries(
                 type,

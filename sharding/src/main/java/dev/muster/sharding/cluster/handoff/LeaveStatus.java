@@ -15,13 +15,8 @@ public record LeaveStatus(
         Stage stage, Map<String, List<Integer>> handedOff, long idleVersion, long question, long answer) {
     public static final long BUSY = 0;
 
-    /** The only status of a node of 846288a6, which sends it when it is refused and has to leave. */
-    public static final LeaveStatus UNCOORDINATED = new LeaveStatus(Stage.UNCOORDINATED, Map.of(), BUSY, 0, 0);
-
     /** How far the leave has come. The order is that of the wire codes. */
     public enum Stage {
-        /** The node may stop at any time, so it must not be given any work. */
-        UNCOORDINATED,
         ANNOUNCED,
         HANDING_OFF,
         /** The node refuses its application's new work, and finishes the rest. */
@@ -32,6 +27,6 @@ public record LeaveStatus(
 
     /** Returns whether the node will pass on or finish the work that it gets now. */
     public boolean takesWork() {
-        return stage != Stage.UNCOORDINATED && stage != Stage.CLOSED;
+        return stage != Stage.CLOSED;
     }
 }

@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.release;
 
+import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.entities.journal.SystemStore;
 import dev.muster.entities.storage.StoredState;
 import dev.muster.entityapi.codec.Cbor;
@@ -22,6 +23,9 @@ final class DurableContractStore implements ContractStore {
     /** The fence of the latest read. */
     private volatile StateFence fence = StateFence.NONE;
 
+    /** The extensions of the latest read, which a state has in its delivery record. */
+    private volatile DeliveryRecord skipped = DeliveryRecord.EMPTY;
+
     DurableContractStore(ActorSystem system) {
         this.system = system;
     }
@@ -30,6 +34,9 @@ final class DurableContractStore implements ContractStore {
     public CompletionStage<StoredContract> read() {
         return SystemStore.of(system).store().acquireState(PERSISTENCE_ID).thenApply(stored -> {
             fence = stored.fence();
+            skipped = stored.value().orElse(null) instanceof StoredState state
+                    ? state.deliveryState()
+                    : DeliveryRecord.EMPTY;
             return new StoredContract(
                     stored.revision(),
                     stored.value().map(DurableContractStore::decodeContract).orElse(ReleaseContract.EMPTY));
@@ -45,7 +52,7 @@ final class DurableContractStore implements ContractStore {
                         PERSISTENCE_ID,
                         fence,
                         previous.revision() + 1,
-                        new StoredState(new EncodedValue(WIRE_NAME, new Cbor(text))));
+                        new StoredState(new EncodedValue(WIRE_NAME, new Cbor(text)), skipped));
     }
 
     private static ReleaseContract decodeContract(Object value) {

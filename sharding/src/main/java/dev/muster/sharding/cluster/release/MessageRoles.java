@@ -9,8 +9,6 @@ import java.util.regex.Pattern;
 
 /** The cluster roles with which a member advertises the messages that it accepts. */
 public final class MessageRoles {
-    /** A node of 439c92586 makes a member leave if it lacks this role. */
-    public static final String CONTEXT_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "request-contexts";
 
     private static final String LIMIT_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "takes:";
     private static final Pattern LIMIT_PATTERN = Pattern.compile(LIMIT_PREFIX + "([0-9]{1,9})");

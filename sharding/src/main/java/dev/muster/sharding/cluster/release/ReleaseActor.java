@@ -143,7 +143,7 @@ final class ReleaseActor extends AbstractActorWithTimers {
 
     /**
      * Passes the members' protocol hashes to the release manager, and reloads the contract if one is unknown. It
-     * reloads only once for each new member, because older versions of Muster never add their protocol to the contract.
+     * reloads only once for each new member.
      */
     private void updateMemberReleases() {
         boolean areKnown = releaseManager.setMemberHashes(Set.copyOf(otherReleaseHashes.values()));

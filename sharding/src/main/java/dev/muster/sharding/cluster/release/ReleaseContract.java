@@ -43,16 +43,14 @@ import java.util.zip.CRC32;
  * release.
  *
  * @param types the schemas, by entity type name
- * @param steps the step names, by workflow name; used only for a warning, so an older version of Muster may drop them
+ * @param steps the step names, by workflow name; used only for a warning
  * @param absentTypes the types that the contract's release does not host, because a newer release is introducing them
  *     or because they were dropped
  * @param joinedReleases the protocol lines of the other releases that have joined since the contract was settled, by
- *     protocol hash. Members check the requests that they store against these. An older version of Muster drops this
- *     and {@code absentTypes} when it rewrites the contract
- * @param waivers by entity type name. An older version of Muster drops them too, which only stops more entities
+ *     protocol hash. Members check the requests that they store against these.
+ * @param waivers by entity type name
  * @param protobufLines the {@link ProtobufSchema} of all releases that have joined. Those of the contract's release are
- *     repeated after {@code =}, and {@code ^} starts the checksum of each release that has been the contract's. An older
- *     version drops these too
+ *     repeated after {@code =}, and {@code ^} starts the checksum of each release that has been the contract's
  */
 @Pure
 public record ReleaseContract(

@@ -1,7 +1,7 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.entities.delivery.DeliveryRecordCodec;
+import dev.muster.entities.delivery.FirstRecordFormat;
 import dev.muster.entities.delivery.WakeupEntries;
 import dev.muster.entities.entity.RememberedEntities;
 import dev.muster.entities.foundation.request.EncodedReply;
@@ -12,6 +12,7 @@ import dev.muster.entities.storage.StoredPatch;
 import dev.muster.entities.storage.StoredState;
 import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.entityapi.protocol.ShardingStats;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -30,14 +31,13 @@ import org.apache.pekko.serialization.SerializerWithStringManifest;
  * as {@code muster-sharding}; applications do not call it.
  *
  * <p>It uses the frame format of the membership module. A frame that is truncated, too long, or of an unknown version
- * or kind is counted and rejected with {@link NotSerializableException}, which drops only that message.
+ * or kind is counted and rejected with {@link NotSerializableException}, which drops only that message. Every frame
+ * has {@link Extensions}, except in version 1, which is read only for stored records. A large value comes last, so that it
+ * fills the writer's buffer exactly.
  */
 public final class EnvelopeSerializer extends SerializerWithStringManifest {
     private static final int IDENTIFIER = 1_771_001;
-    private static final int VERSION = 1;
-
-    /** Room for the name of a state, and for a few stored replies or reminders. */
-    private static final int TRAILER_BYTES = 384;
+    private static final int VERSION = DeliveryRecordCodec.VERSION;
 
     private final ShardingStats counters;
 
@@ -61,16 +61,12 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             return "A";
         } else if (message instanceof StoredEvent) {
             return "E";
-        } else if (message instanceof StoredDeliveryState stored) {
-            return DeliveryRecordCodec.needsEntries(stored.part()) ? "M" : "K";
+        } else if (message instanceof StoredDeliveryState) {
+            return "M";
         } else if (message instanceof StoredPatch) {
             return "SP";
-        } else if (message instanceof StoredState stored && stored.checkpoint() != null) {
-            return "SC";
         } else if (message instanceof StoredState stored) {
-            return stored.deliveryState().isEmpty()
-                    ? "S"
-                    : DeliveryRecordCodec.needsEntries(stored.deliveryState()) ? "U" : "T";
+            return stored.checkpoint() == null ? "U" : "SC";
         } else if (message instanceof RememberedEntities) {
             return "L";
         } else if (message instanceof WakeupEntries) {
@@ -92,24 +88,31 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
 
     @Override
     public byte[] toBinary(Object message) {
-        FrameWriter out = newWriter(message);
+        if (message instanceof StoredState stored) {
+            return stored.toFrame();
+        }
+        FrameWriter out = new FrameWriter(VERSION);
         if (message instanceof EncodedReply answer) {
             WireFields.write(answer, out);
         } else if (message instanceof StoredEvent stored) {
             stored.write(out);
-        } else if (message instanceof StoredState stored) {
-            writeState(stored, out);
         } else if (message instanceof StoredPatch patch) {
             patch.write(out);
         } else if (message instanceof StoredDeliveryState stored) {
-            writeDeliveryState(stored.part(), out);
+            DeliveryRecordCodec.write(stored.part(), out);
         } else if (message instanceof RememberedEntities remembered) {
-            out.writeString(remembered.entityType());
-            WireFields.write(remembered.added(), out);
-            WireFields.write(remembered.removed(), out);
+            remembered.write(out);
         } else if (message instanceof WakeupEntries agenda) {
             agenda.write(out);
-        } else if (message instanceof StreamBatch batch) {
+        } else {
+            Extensions.NONE.write(out);
+            writeNetworkMessage(message, out);
+        }
+        return out.finish();
+    }
+
+    private static void writeNetworkMessage(Object message, FrameWriter out) {
+        if (message instanceof StreamBatch batch) {
             StreamFrameCodec.write(batch, out);
         } else if (message instanceof StreamCredit credit) {
             StreamFrameCodec.write(credit, out);
@@ -125,40 +128,13 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             throw new IllegalArgumentException(
                     "not an envelope: " + message.getClass().getName());
         }
-        return out.finish();
-    }
-
-    /** A writer doubles its buffer when it is full, which is wasteful if a few bytes follow a large state. */
-    private static FrameWriter newWriter(Object message) {
-        return message instanceof StoredState stored && !stored.deliveryState().isEmpty()
-                ? new FrameWriter(VERSION, stored.state().cbor().size() + TRAILER_BYTES)
-                : new FrameWriter(VERSION);
-    }
-
-    private static void writeState(StoredState stored, FrameWriter out) {
-        WireFields.write(stored.state(), out);
-        StoredState.Checkpoint checkpoint = stored.checkpoint();
-        if (checkpoint == null) {
-            writeDeliveryState(stored.deliveryState(), out);
-        } else {
-            DeliveryRecordCodec.writeWithEntries(stored.deliveryState(), out);
-            out.writeVarint(checkpoint.sequenceNr()).writeVarint(checkpoint.isFinal() ? 1 : 0);
-        }
-    }
-
-    private static void writeDeliveryState(DeliveryRecord ledger, FrameWriter out) {
-        if (DeliveryRecordCodec.needsEntries(ledger)) {
-            DeliveryRecordCodec.writeWithEntries(ledger, out);
-        } else if (!ledger.isEmpty()) {
-            DeliveryRecordCodec.writeRepliesOnly(ledger, out);
-        }
     }
 
     @Override
     public Object fromBinary(byte[] bytes, String manifest) throws NotSerializableException {
         try {
             FrameReader in = new FrameReader(bytes, VERSION);
-            Envelope envelope = read(in, manifest);
+            Envelope envelope = read(in, bytes, manifest);
             in.expectEnd();
             return envelope;
         } catch (MalformedFrameException malformed) {
@@ -168,24 +144,36 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
         }
     }
 
-    private static Envelope read(FrameReader in, String manifest) {
+    private static Envelope read(FrameReader in, byte[] frame, String manifest) {
         return switch (manifest) {
-            case "A" -> WireFields.readReply(in);
             case "E" -> StoredEvent.read(in);
-            case "S" -> new StoredState(WireFields.readEncoded(in));
-            case "T" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readRepliesOnly(in));
-            case "U" -> new StoredState(WireFields.readEncoded(in), DeliveryRecordCodec.readWithEntries(in));
-            case "SC" ->
-                new StoredState(
-                        WireFields.readEncoded(in),
-                        DeliveryRecordCodec.readWithEntries(in),
-                        new StoredState.Checkpoint(in.readVarint(), in.readVarintAtMost(1) == 1));
+            case "U" -> StoredState.read(in);
+            case "SC" -> StoredState.readCheckpoint(in, frame);
             case "SP" -> StoredPatch.read(in);
-            case "K" -> new StoredDeliveryState(DeliveryRecordCodec.readRepliesOnly(in));
-            case "M" -> new StoredDeliveryState(DeliveryRecordCodec.readWithEntries(in));
-            case "L" ->
-                new RememberedEntities(WireFields.readName(in), WireFields.readNames(in), WireFields.readNames(in));
+            case "M" ->
+                new StoredDeliveryState(
+                        in.version() == 1 ? FirstRecordFormat.readChanges(in) : DeliveryRecordCodec.read(in));
+            case "L" -> RememberedEntities.read(in);
             case "W" -> WakeupEntries.read(in);
+            default -> in.version() == 1 ? readRetiredRecord(in, manifest) : readNetworkMessage(in, manifest);
+        };
+    }
+
+    private static Envelope readRetiredRecord(FrameReader in, String manifest) {
+        return switch (manifest) {
+            case "S" -> new StoredState(WireFields.readEncoded(in));
+            case "T" -> new StoredState(WireFields.readEncoded(in), FirstRecordFormat.readReplies(in));
+            case "K" -> new StoredDeliveryState(FirstRecordFormat.readReplies(in));
+            default -> throw new MalformedFrameException("version must be " + VERSION + ", was 1");
+        };
+    }
+
+    private static Envelope readNetworkMessage(FrameReader in, String manifest) {
+        if (manifest.equals("A")) {
+            return WireFields.readReply(in);
+        }
+        Extensions.read(in, 0);
+        return switch (manifest) {
             case "B" -> StreamFrameCodec.readBatch(in);
             case "C" -> StreamFrameCodec.readCredit(in);
             case "SA" -> new StoreAccessReport(WireFields.readNames(in));

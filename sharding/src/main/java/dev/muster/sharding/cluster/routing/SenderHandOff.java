@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * and waiting for it in turn. It therefore announces which shards these requests are for, and stops once all
  * possible next owners have confirmed that. The next owner runs the entities as usual, because a recipient may be waiting for them.
  * It only holds their requests to each of those shards, until this node reports that the earlier ones are in their
- * mailboxes, or is removed. A wait also ends if it is not renewed, because a node of an earlier release gives up silently.
+ * mailboxes, or is removed. A wait also ends if it is not renewed, as when this node is cut off.
  *
  * <p>If such a recipient then moves before it has handled them, its owner forwards them as orphans; see {@link
  * QueueHandBack}. It announces that in the same way, and all members confirm it.

@@ -63,7 +63,7 @@ final class PauseTracker {
         return isNew;
     }
 
-    /** A sender that keeps sending, as an earlier release does, is paused as the last resort. */
+    /** Tells that are already on their way can exhaust the room, and then their sender is paused too. */
     private boolean onStalled(RequestDelivery tell, Admission admission) {
         EntityKey entity = EntityKey.of(tell);
         boolean isByName = admission == Admission.ENTITY_STALLED

@@ -10,7 +10,7 @@ import java.util.Set;
  *
  * <p>A pause suits a queue that is moving. If an entity's tells wait for the store or a rollout, paused ones would hold up
  * its asks and fill the sender's memory. Such an entity or type is listed as {@linkplain EntityKey#asStalled stalled}
- * instead, and the sender refuses new tells to it. An earlier release ignores those keys.
+ * instead, and the sender refuses new tells to it.
  *
  * @param allTells whether the tells to all entities are paused
  * @param entities the entities whose tells are paused in any case

@@ -20,10 +20,9 @@ public final class StreamFrameCodec {
                 .writeVarint(batch.stream())
                 .writeVarint(batch.session());
         write(batch.startPosition(), out);
-        out.writeVarint(batch.messageCount()).writeBytes(batch.items().bytes());
-        if (batch.round() > 0) {
-            out.writeVarint(batch.round());
-        }
+        out.writeVarint(batch.messageCount())
+                .writeVarint(batch.round())
+                .writeBytes(batch.items().bytes());
     }
 
     public static StreamBatch readBatch(FrameReader in) {
@@ -33,15 +32,9 @@ public final class StreamFrameCodec {
         long session = in.readVarintAtMost(MAX_POSITION);
         StreamPosition startPosition = readPosition(in);
         int messages = (int) in.readVarintAtMost(OutboundStream.MAX_BATCH_MESSAGES);
+        long round = in.readVarintAtMost(MAX_POSITION);
         return new StreamBatch(
-                from,
-                toUid,
-                stream,
-                session,
-                startPosition,
-                messages,
-                WireFields.readBatchPayload(in),
-                in.remaining() > 0 ? in.readVarintAtMost(MAX_POSITION) : 0);
+                from, toUid, stream, session, startPosition, messages, WireFields.readBatchPayload(in), round);
     }
 
     public static void write(StreamCredit credit, FrameWriter out) {
@@ -51,15 +44,9 @@ public final class StreamFrameCodec {
                 .writeVarint(credit.session());
         write(credit.acknowledged(), out);
         Pauses pauses = credit.pauses();
-        boolean hasGap = credit.gapRound() != StreamCredit.NO_GAP;
-        if (!pauses.isEmpty() || hasGap) {
-            out.writeVarint(pauses.allTells() ? 1 : 0)
-                    .writeVarint(pauses.entities().size());
-            pauses.entities().forEach(entity -> out.writeString(entity.type()).writeString(entity.id()));
-        }
-        if (hasGap) {
-            out.writeVarint(credit.gapRound());
-        }
+        out.writeVarint(pauses.allTells() ? 1 : 0).writeVarint(pauses.entities().size());
+        pauses.entities().forEach(entity -> out.writeString(entity.type()).writeString(entity.id()));
+        out.writeVarint(credit.gapRound() - StreamCredit.NO_GAP);
     }
 
     public static StreamCredit readCredit(FrameReader in) {
@@ -69,15 +56,15 @@ public final class StreamFrameCodec {
                 readStreamNumber(in),
                 in.readVarintAtMost(MAX_POSITION),
                 readPosition(in),
-                in.remaining() > 0 ? readPauses(in) : Pauses.NONE,
-                in.remaining() > 0 ? in.readVarintAtMost(MAX_POSITION) : StreamCredit.NO_GAP);
+                readPauses(in),
+                in.readVarintAtMost(MAX_POSITION) + StreamCredit.NO_GAP);
     }
 
     private static Pauses readPauses(FrameReader in) {
         boolean allTells = in.readVarintAtMost(1) == 1;
         List<EntityKey> entities = in.readList(
                 Pauses.MAX_ENTITIES, 2, entry -> new EntityKey(WireFields.readName(entry), WireFields.readName(entry)));
-        return new Pauses(allTells, new LinkedHashSet<>(entities));
+        return !allTells && entities.isEmpty() ? Pauses.NONE : new Pauses(allTells, new LinkedHashSet<>(entities));
     }
 
     private static int readStreamNumber(FrameReader in) {

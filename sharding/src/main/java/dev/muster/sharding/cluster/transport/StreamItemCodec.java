@@ -1,7 +1,5 @@
 package dev.muster.sharding.cluster.transport;
 
-import dev.muster.entities.foundation.observation.TraceContext;
-import dev.muster.entities.foundation.request.ContextText;
 import dev.muster.entities.foundation.request.DeliveryKey;
 import dev.muster.entities.foundation.request.ExpiringAsk;
 import dev.muster.entities.foundation.request.IdempotencyKey;
@@ -9,7 +7,6 @@ import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entities.foundation.request.ReplyTo;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.foundation.request.RequestDelivery.Purpose;
-import dev.muster.entities.foundation.request.RequestFingerprint;
 import dev.muster.entities.foundation.request.SettlementQueryKey;
 import dev.muster.entities.foundation.request.WatchKey;
 import dev.muster.entities.foundation.request.WireFields;
@@ -17,10 +14,11 @@ import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.WireCodec;
 import dev.muster.entityapi.protocol.ProtocolRegistry;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
-import dev.muster.sharding.RequestContext;
+import dev.muster.membership.wire.UnknownExtensionException;
 import dev.muster.sharding.UnserializableMessage;
 import dev.muster.sharding.cluster.handoff.LeaveStatus;
 import java.util.ArrayList;
@@ -30,8 +28,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes the messages of a batch. Each message is prefixed with its length, so that a reader can skip
- * kinds and fields that a newer release has added.
+ * Encodes and decodes the messages of a batch. Each has its length, its kind, its {@link Extensions} and its fields. A message
+ * of an unknown kind, or with an unknown required extension, is refused without harming the others.
  */
 public final class StreamItemCodec {
     /** The version of the frame that holds the messages of a batch. */
@@ -45,7 +43,6 @@ public final class StreamItemCodec {
     private static final int REQUEST = 1;
     private static final int REPLY = 2;
     private static final int FLUSH_MARKER = 3;
-    // Kind 4 is retired.
     private static final int CHUNK = 5;
     private static final int IDEMPOTENT_REQUEST = 6;
     private static final int OUTBOX_MESSAGE = 7;
@@ -56,11 +53,13 @@ public final class StreamItemCodec {
     private static final int HAND_BACK_MARKER = 11;
     private static final int LEAVING = 12;
     private static final int AWAIT_SENDER = 13;
-    /** A prefix with a request context, which the kind of the message and its fields follow. */
-    private static final int WITH_CONTEXT = 14;
 
     private static final int MAX_KIND = 127;
-    private static final int MAX_FINGERPRINT_BYTES = 1024;
+
+    // The tags of the extensions, which only requests have so far.
+    private static final int CONTEXT = 1;
+    private static final int TRACE = 2;
+    private static final int LAST_TAG = TRACE;
     /** The purposes in the order of their wire codes. */
     private static final List<Purpose> PURPOSES = List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION);
 
@@ -111,7 +110,7 @@ public final class StreamItemCodec {
          */
         void onChunk(MessageChunk chunk);
 
-        /** Called for a message kind that this release does not support. */
+        /** Called for a message whose kind, or one of whose required extensions, this release does not know. */
         void onUnknownKind();
     }
 
@@ -121,12 +120,8 @@ public final class StreamItemCodec {
      * @throws UnserializableMessage if the item is a request that cannot be encoded
      */
     static Cbor write(StreamItem item, ProtocolRegistry protocols) {
-        RequestContext context = contextOf(item);
-        FrameWriter out = context.isEmpty() // The kind takes the place of the frame version.
-                ? new FrameWriter(kindOf(item))
-                : new FrameWriter(WITH_CONTEXT)
-                        .writeString(ContextText.encode(context))
-                        .writeVarint(kindOf(item));
+        FrameWriter out = new FrameWriter(kindOf(item)); // The kind takes the place of the frame version.
+        extensionsOf(item).write(out);
         if (item instanceof StreamItem.Request request) {
             RequestDelivery delivery = request.delivery();
             out.writeVarint(request.shard())
@@ -134,9 +129,9 @@ public final class StreamItemCodec {
                     .writeString(delivery.entityType())
                     .writeString(delivery.entityId())
                     .writeVarint(delivery.replyTo().correlationId());
-            WireFields.write(delivery.encodeRequest(protocols), out);
             writeKey(delivery.key(), out);
-            writeOptionalFields(delivery, out);
+            writeTimeouts(delivery, out);
+            writeContent(delivery, protocols, out);
         } else if (item instanceof StreamItem.Reply reply) {
             out.writeVarint(reply.correlationId());
             WireFields.write(reply.answer(), out);
@@ -145,10 +140,8 @@ public final class StreamItemCodec {
                     .writeVarint(flushMarker.shard())
                     .writeVarint(flushMarker.epoch())
                     .writeVarint(flushMarker.round());
-            if (!flushMarker.presentStays().isEmpty()) {
-                out.writeVarint(flushMarker.presentStays().size());
-                flushMarker.presentStays().forEach(out::writeVarint);
-            }
+            out.writeVarint(flushMarker.presentStays().size());
+            flushMarker.presentStays().forEach(out::writeVarint);
         } else if (item instanceof StreamItem.HandedBack request) {
             writeHandedBack(request, protocols, out);
         } else if (item instanceof StreamItem.HandBackMarker marker) {
@@ -167,7 +160,16 @@ public final class StreamItemCodec {
         } else if (item instanceof StreamItem.Leaving leaving) {
             writeLeaveStatus(leaving.status(), out);
         }
-        return new Cbor(out.toBytes());
+        return new Cbor(out.finish());
+    }
+
+    private static Extensions extensionsOf(StreamItem item) {
+        if (!(item instanceof StreamItem.OfEntity request)) {
+            return Extensions.NONE;
+        }
+        RequestDelivery delivery = request.delivery();
+        return WireFields.withTrace(
+                WireFields.withContext(delivery.skipped(), CONTEXT, delivery.context()), TRACE, delivery.trace());
     }
 
     private static void writeLeaveStatus(LeaveStatus status, FrameWriter out) {
@@ -184,48 +186,38 @@ public final class StreamItemCodec {
         LeaveStatus.Stage stage = STAGES.get((int) in.readVarintAtMost(STAGES.size() - 1));
         Map<String, List<Integer>> handedOff = new TreeMap<>();
         for (long left = in.readVarint(); left > 0; left--) {
-            handedOff.put(WireFields.readName(in), readShards(in));
+            handedOff.put(WireFields.readName(in), readNumbers(in));
         }
         return new LeaveStatus(stage, handedOff, in.readVarint(), in.readVarint(), in.readVarint());
     }
 
-    private static List<Integer> readShards(FrameReader in) {
-        List<Integer> shards = new ArrayList<>();
+    private static List<Integer> readNumbers(FrameReader in) {
+        List<Integer> numbers = new ArrayList<>();
         for (long left = in.readVarint(); left > 0; left--) {
-            shards.add(WireFields.readShard(in));
+            numbers.add((int) in.readVarintAtMost(Integer.MAX_VALUE));
         }
-        return shards;
+        return numbers;
     }
 
-    private static List<Integer> readStays(FrameReader in, int end) {
-        List<Integer> stays = new ArrayList<>();
-        for (long left = in.hasMoreInSection(end) ? in.readVarint() : 0; left > 0; left--) {
-            stays.add((int) in.readVarintAtMost(Integer.MAX_VALUE));
-        }
-        return stays;
+    /** Only a request without a key has a purpose and its sender's stay. */
+    private static void writeContent(RequestDelivery delivery, ProtocolRegistry protocols, FrameWriter out) {
+        boolean hasKey = delivery.key() != null;
+        writePurpose(hasKey ? Purpose.CALL : delivery.purposeForOtherNode(), out);
+        out.writeVarint(hasKey ? RequestDelivery.NO_STAY : delivery.senderStay());
+        WireFields.write(delivery.encodeRequest(protocols), out);
     }
 
-    private static int readStay(FrameReader in, int end) {
-        return in.hasMoreInSection(end) ? (int) in.readVarintAtMost(Integer.MAX_VALUE) : RequestDelivery.NO_STAY;
-    }
-
-    /** Returns whether a request without a key needs the fields that follow its timeout. */
-    private static boolean hasPurposeOrStay(RequestDelivery delivery) {
-        return delivery.key() == null
-                && (!delivery.purpose().equals(Purpose.CALL)
-                        || delivery.sender() != null
-                        || delivery.senderStay() != RequestDelivery.NO_STAY);
-    }
-
-    private static void writePurposeAndStay(RequestDelivery delivery, FrameWriter out) {
-        writePurpose(delivery.purposeForOtherNode(), out);
-        if (delivery.senderStay() != RequestDelivery.NO_STAY) {
-            out.writeVarint(delivery.senderStay());
-        }
-    }
-
-    private static RequestContext contextOf(StreamItem item) {
-        return item instanceof StreamItem.OfEntity request ? request.delivery().context() : RequestContext.empty();
+    private static RequestDelivery readContent(
+            String entityType, String entityId, @Nullable DeliveryKey key, Extensions extensions, FrameReader in) {
+        Purpose purpose = readPurpose(in);
+        int senderStay = (int) in.readVarintAtMost(Integer.MAX_VALUE);
+        EncodedValue request = WireFields.readEncoded(in);
+        return new RequestDelivery(
+                        entityType, entityId, request, ReplyTo.IGNORE, key, WireFields.traceIn(extensions, TRACE))
+                .withContext(WireFields.contextIn(extensions, CONTEXT))
+                .withPurpose(purpose)
+                .withSender(null, senderStay)
+                .withSkipped(extensions.above(LAST_TAG));
     }
 
     private static void writeHandedBack(StreamItem.HandedBack request, ProtocolRegistry protocols, FrameWriter out) {
@@ -236,77 +228,48 @@ public final class StreamItemCodec {
                 .writeString(delivery.entityId())
                 .writeVarint(request.correlationId());
         if (request.isTell()) {
-            WireFields.write(delivery.encodeRequest(protocols), out);
-            if (hasPurposeOrStay(delivery)) {
-                writePurposeAndStay(delivery, out.writeString(delivery.trace()));
-            } else {
-                writeTrace(delivery, out);
-            }
+            writeContent(delivery, protocols, out);
         } else {
             out.writeString(delivery.key() instanceof IdempotencyKey key ? key.text() : "");
         }
     }
 
-    private static StreamItem.HandedBack readHandedBack(FrameReader in, int end, RequestContext context) {
+    private static StreamItem.HandedBack readHandedBack(FrameReader in, Extensions extensions) {
         int shard = WireFields.readShard(in);
         long epoch = in.readVarint();
         String entityType = WireFields.readName(in);
         String entityId = WireFields.readName(in);
         long correlationId = in.readVarint();
-        EncodedValue request =
-                correlationId == NO_CORRELATION_ID ? WireFields.readEncoded(in) : SettlementQueryKey.NO_REQUEST;
-        String keyText = correlationId == NO_CORRELATION_ID ? "" : WireFields.readName(in);
+        if (correlationId == NO_CORRELATION_ID) {
+            return new StreamItem.HandedBack(
+                    shard, epoch, readContent(entityType, entityId, null, extensions, in), correlationId);
+        }
+        // The sender still has an ask, and needs only what identifies it.
+        String keyText = WireFields.readName(in);
         if (keyText.length() > IdempotencyKey.MAX_LENGTH) {
             throw new MalformedFrameException("an idempotency key has " + keyText.length() + " characters");
         }
         IdempotencyKey key = keyText.isEmpty() ? null : new IdempotencyKey(keyText, 0);
-        RequestDelivery delivery =
-                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, readTrace(in, end));
-        return new StreamItem.HandedBack(
-                shard,
-                epoch,
-                delivery.withContext(context).withPurpose(readPurpose(in, end)).withSender(null, readStay(in, end)),
-                correlationId);
+        RequestDelivery ask = new RequestDelivery(
+                        entityType, entityId, SettlementQueryKey.NO_REQUEST, ReplyTo.IGNORE, key)
+                .withContext(WireFields.contextIn(extensions, CONTEXT));
+        return new StreamItem.HandedBack(shard, epoch, ask, correlationId);
     }
 
-    /**
-     * Writes the trace and, for an ask, the remaining timeout, the key's fingerprint, the time left for all attempts and
-     * the caller. A request without a key has its purpose and its sender's stay in place of the last three. The timeout
-     * of a tell is ignored.
-     */
-    private static void writeOptionalFields(RequestDelivery delivery, FrameWriter out) {
-        long remainingMillis = delivery.replyTo().remainingMillis();
-        if (remainingMillis < 0 && !hasPurposeOrStay(delivery)) {
-            writeTrace(delivery, out);
-        } else {
-            out.writeString(delivery.trace()).writeVarint(remainingMillis < 0 ? Integer.MAX_VALUE : remainingMillis);
-            if (hasPurposeOrStay(delivery)) {
-                writePurposeAndStay(delivery, out);
-            }
-            if (delivery.key() instanceof IdempotencyKey key) {
-                RequestFingerprint fingerprint = key.fingerprint();
-                out.writeBytes(fingerprint == null ? new byte[0] : fingerprint.toBytes());
-                if (delivery.replyTo() instanceof ExpiringAsk ask) {
-                    out.writeVarint(ask.callerRemainingMillis());
-                    if (fingerprint != null) {
-                        out.writeZigzag(fingerprint.principal())
-                                .writeZigzag(fingerprint.separateContext())
-                                .writeVarint(fingerprint.sender());
-                    }
-                }
-            }
+    /** Writes the time left for this attempt, and with an idempotency key for all attempts. Each is -1 if it is unknown. */
+    private static void writeTimeouts(RequestDelivery delivery, FrameWriter out) {
+        writeMillis(delivery.replyTo().remainingMillis(), out);
+        if (delivery.key() instanceof IdempotencyKey) {
+            writeMillis(delivery.replyTo() instanceof ExpiringAsk ask ? ask.callerRemainingMillis() : -1, out);
         }
     }
 
-    /** Writes the trace context as a trailing field, if there is one. Releases that do not support it skip it. */
-    private static void writeTrace(RequestDelivery delivery, FrameWriter out) {
-        if (!delivery.trace().isEmpty()) {
-            out.writeString(delivery.trace());
-        }
+    private static void writeMillis(long millis, FrameWriter out) {
+        out.writeVarint(Math.max(-1, millis) + 1);
     }
 
-    private static String readTrace(FrameReader in, int end) {
-        return in.hasMoreInSection(end) ? WireFields.readTrace(in) : TraceContext.NONE;
+    private static long readMillis(FrameReader in) {
+        return in.readVarintAtMost(Integer.MAX_VALUE + 1L) - 1;
     }
 
     private static void writePurpose(Purpose purpose, FrameWriter out) {
@@ -323,8 +286,8 @@ public final class StreamItemCodec {
         }
     }
 
-    private static Purpose readPurpose(FrameReader in, int end) {
-        long code = in.hasMoreInSection(end) ? in.readVarint() : 0;
+    private static Purpose readPurpose(FrameReader in) {
+        long code = in.readVarint();
         if (code == RERUN) {
             String sentAsks = in.readString(RequestDelivery.MAX_SENT_ASKS_LENGTH);
             return new RequestDelivery.Rerun(readPurposeOfCode(in.readVarint(), in), sentAsks);
@@ -342,7 +305,10 @@ public final class StreamItemCodec {
         if (code == CALL_FROM_ENTITY) {
             return new RequestDelivery.CallFromEntity((int) in.readVarintAtMost(Integer.MAX_VALUE));
         }
-        return code > 0 && code < PURPOSES.size() ? PURPOSES.get((int) code) : Purpose.CALL;
+        if (code < 0 || code >= PURPOSES.size()) {
+            throw new MalformedFrameException("unknown purpose " + code);
+        }
+        return PURPOSES.get((int) code);
     }
 
     private static void writeKey(@Nullable DeliveryKey key, FrameWriter out) {
@@ -415,62 +381,61 @@ public final class StreamItemCodec {
         readItem(in.version(), in, message.size(), handler);
     }
 
-    private static void readItem(int firstKind, FrameReader in, int end, Handler handler) {
-        RequestContext context = firstKind == WITH_CONTEXT ? ContextText.read(in) : RequestContext.empty();
-        int kind = firstKind == WITH_CONTEXT ? (int) in.readVarintAtMost(MAX_KIND) : firstKind;
-        switch (kind) {
-            case REQUEST, IDEMPOTENT_REQUEST, OUTBOX_MESSAGE, SETTLEMENT_QUERY, POLL ->
-                readRequest(in, end, kind, context, handler);
-            case REPLY -> {
-                StreamItem.Reply reply = new StreamItem.Reply(in.readVarint(), WireFields.readReply(in));
-                in.endSection(end);
-                handler.onReply(reply);
+    private static void readItem(int kind, FrameReader in, int end, Handler handler) {
+        try {
+            Extensions extensions = Extensions.read(in, LAST_TAG);
+            switch (kind) {
+                case REQUEST, IDEMPOTENT_REQUEST, OUTBOX_MESSAGE, SETTLEMENT_QUERY, POLL ->
+                    readRequest(in, end, kind, extensions, handler);
+                case REPLY ->
+                    handler.onReply(finish(in, end, new StreamItem.Reply(in.readVarint(), WireFields.readReply(in))));
+                case HANDED_BACK -> handler.onHandedBack(finish(in, end, readHandedBack(in, extensions)));
+                case FLUSH_MARKER ->
+                    handler.onFlushMarker(finish(
+                            in,
+                            end,
+                            new StreamItem.FlushMarker(
+                                    WireFields.readName(in),
+                                    WireFields.readShard(in),
+                                    in.readVarint(),
+                                    in.readVarint(),
+                                    readNumbers(in))));
+                case HAND_BACK_MARKER ->
+                    handler.onHandBackMarker(finish(
+                            in,
+                            end,
+                            new StreamItem.HandBackMarker(
+                                    WireFields.readName(in),
+                                    WireFields.readShard(in),
+                                    in.readVarint(),
+                                    in.readVarintAtMost(1) == 1)));
+                case AWAIT_SENDER ->
+                    handler.onAwaitSender(finish(
+                            in,
+                            end,
+                            new StreamItem.AwaitSender(
+                                    WireFields.readName(in),
+                                    WireFields.readShard(in),
+                                    in.readVarint(),
+                                    WireFields.readName(in),
+                                    readNumbers(in),
+                                    in.readVarintAtMost(1) == 1)));
+                case LEAVING -> handler.onLeaving(finish(in, end, readLeaveStatus(in)));
+                default -> {
+                    in.endSection(end);
+                    handler.onUnknownKind();
+                }
             }
-            case FLUSH_MARKER -> {
-                StreamItem.FlushMarker flushMarker = new StreamItem.FlushMarker(
-                        WireFields.readName(in),
-                        WireFields.readShard(in),
-                        in.readVarint(),
-                        in.readVarint(),
-                        readStays(in, end));
-                in.endSection(end);
-                handler.onFlushMarker(flushMarker);
-            }
-            case HANDED_BACK -> {
-                StreamItem.HandedBack request = readHandedBack(in, end, context);
-                in.endSection(end);
-                handler.onHandedBack(request);
-            }
-            case HAND_BACK_MARKER -> {
-                StreamItem.HandBackMarker marker = new StreamItem.HandBackMarker(
-                        WireFields.readName(in),
-                        WireFields.readShard(in),
-                        in.readVarint(),
-                        in.readVarintAtMost(1) == 1);
-                in.endSection(end);
-                handler.onHandBackMarker(marker);
-            }
-            case AWAIT_SENDER -> {
-                StreamItem.AwaitSender item = new StreamItem.AwaitSender(
-                        WireFields.readName(in),
-                        WireFields.readShard(in),
-                        in.readVarint(),
-                        WireFields.readName(in),
-                        readShards(in),
-                        in.readVarintAtMost(1) == 1);
-                in.endSection(end);
-                handler.onAwaitSender(item);
-            }
-            case LEAVING -> {
-                LeaveStatus status = in.hasMoreInSection(end) ? readLeaveStatus(in) : LeaveStatus.UNCOORDINATED;
-                in.endSection(end);
-                handler.onLeaving(status);
-            }
-            default -> {
-                in.endSection(end);
-                handler.onUnknownKind();
-            }
+        } catch (UnknownExtensionException refused) {
+            in.endSection(end);
+            handler.onUnknownKind();
         }
+    }
+
+    /** Returns a message after checking that its fields did not overrun it. */
+    private static <T> T finish(FrameReader in, int end, T item) {
+        in.endSection(end);
+        return item;
     }
 
     private static MessageChunk readChunk(FrameReader in) {
@@ -484,44 +449,19 @@ public final class StreamItemCodec {
         return chunk;
     }
 
-    private static void readRequest(FrameReader in, int end, int kind, RequestContext context, Handler handler) {
+    private static void readRequest(FrameReader in, int end, int kind, Extensions extensions, Handler handler) {
         int shard = WireFields.readShard(in);
         long epoch = in.readVarint();
         String entityType = WireFields.readName(in);
         String entityId = WireFields.readName(in);
         long correlationId = in.readVarint();
-        EncodedValue request = WireFields.readEncoded(in);
         DeliveryKey key = readKey(kind, in);
-        String trace = readTrace(in, end);
-        long timeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
-        if (key instanceof IdempotencyKey idempotencyKey && in.hasMoreInSection(end)) {
-            byte[] fingerprint = in.readBytes(MAX_FINGERPRINT_BYTES);
-            key = fingerprint.length == 0
-                    ? key
-                    : idempotencyKey.withFingerprint(RequestFingerprint.fromBytes(fingerprint));
-        }
-        long callerTimeoutMillis = timeoutMillis;
-        if (key instanceof IdempotencyKey) {
-            callerTimeoutMillis = in.hasMoreInSection(end) ? in.readVarintAtMost(Integer.MAX_VALUE) : -1;
-        }
-        if (key instanceof IdempotencyKey keyed && keyed.fingerprint() != null && in.hasMoreInSection(end)) {
-            RequestFingerprint sent = keyed.fingerprint().withPrincipal(in.readZigzag());
-            key = keyed.withFingerprint(
-                    in.hasMoreInSection(end)
-                            ? sent.withSeparateContext(in.readZigzag()).withSender(in.readVarint())
-                            : sent);
-        }
-        Purpose purpose = key == null ? readPurpose(in, end) : Purpose.CALL;
-        int senderStay = key == null ? readStay(in, end) : RequestDelivery.NO_STAY;
+        long timeoutMillis = readMillis(in);
+        long callerTimeoutMillis = key instanceof IdempotencyKey ? readMillis(in) : timeoutMillis;
+        RequestDelivery delivery = readContent(entityType, entityId, key, extensions, in);
         in.endSection(end);
-        RequestDelivery delivery =
-                new RequestDelivery(entityType, entityId, request, ReplyTo.IGNORE, key, trace).withContext(context);
         handler.onRequest(
-                shard,
-                epoch,
-                delivery.withPurpose(purpose).withSender(null, senderStay),
-                correlationId,
-                new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
+                shard, epoch, delivery, correlationId, new RemoteAsk.Timeouts(timeoutMillis, callerTimeoutMillis));
     }
 
     private static int kindOf(StreamItem item) {

@@ -9,6 +9,7 @@ import dev.muster.entities.journal.StoreLimits;
 import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.SnapshotRange;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.sharding.cluster.placement.ShardId;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -33,7 +34,8 @@ class ShardListsTest {
     void an_entity_that_is_about_to_be_erased_stays_marked_in_its_new_shard() {
         try (ShardListWriter writer = new ShardListWriter(store, RememberedEntitiesActor.persistenceId(TYPE, 0))) {
             writer.acquireFence();
-            writer.append(RememberedEntities.adding(TYPE, Set.of("plain", "marked", "back"), Set.of("marked", "back")));
+            writer.append(RememberedEntities.adding(
+                    TYPE, Set.of("plain", "marked", "back"), Set.of("marked", "back"), Extensions.NONE));
             writer.append(new RememberedEntities(TYPE, List.of("back"), List.of()));
         }
 

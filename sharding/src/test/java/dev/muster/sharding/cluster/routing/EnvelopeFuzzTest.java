@@ -38,8 +38,9 @@ class EnvelopeFuzzTest {
             return;
         }
 
-        assertThat(SERIALIZER.manifest(envelope)).isEqualTo(manifest);
-        assertThat(SERIALIZER.fromBinary(SERIALIZER.toBinary(envelope), manifest))
+        String storedAs = SERIALIZER.manifest(envelope);
+        assertThat(storedAs).isEqualTo(manifest.equals("S") ? "U" : manifest);
+        assertThat(SERIALIZER.fromBinary(SERIALIZER.toBinary(envelope), storedAs))
                 .isEqualTo(envelope);
         if (envelope instanceof StreamBatch batch) {
             readItems(batch);

@@ -30,6 +30,7 @@ import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.cluster.placement.LoadReport;
 import dev.muster.sharding.cluster.placement.ShardId;
@@ -54,6 +55,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -93,8 +95,8 @@ class EnvelopeSerializerTest {
                             new EncodedValue("add", Cbor.EMPTY),
                             "",
                             "00-a-b-01",
-                            CONTEXT),
-                    new DeliveryEntry.ProcessContext(CONTEXT),
+                            CONTEXT,
+                            Extensions.NONE),
                     new Reminder("untraced", 1, new EncodedValue("add", Cbor.EMPTY), "").withContext(CONTEXT),
                     new Reminder(
                             "traced",
@@ -102,13 +104,15 @@ class EnvelopeSerializerTest {
                             new EncodedValue("add", Cbor.EMPTY),
                             "",
                             "00-a-b-01 state=1",
-                            RequestContext.empty()),
+                            RequestContext.empty(),
+                            Extensions.NONE),
                     new MessageSettled(11),
                     new HandledMessage(ORIGIN, 3, EncodedReply.failure(ReplyStatus.REJECTED, "no")),
                     new SenderEvicted(ORIGIN),
                     new EvictionWatermark(2),
                     new Reminder("expire", 1_800_000_000_000L, new EncodedValue("add", Cbor.EMPTY), "UTC 0 6 * * 1"),
-                    new ReminderRemoved("gone")));
+                    new ReminderRemoved("gone"),
+                    new DeliveryEntry.ProcessContext(CONTEXT)));
 
     static Stream<Envelope> envelopes() {
         EncodedValue encoded = new EncodedValue("add", new Cbor(new byte[] {1, 2, 3}));
@@ -124,6 +128,7 @@ class EnvelopeSerializerTest {
                 new StoredDeliveryState(MESSAGES),
                 new WakeupEntries("Counter", List.of(new WakeupEntries.Entry("visits", WakeupSchedule.NEVER))),
                 new RememberedEntities("Counter", List.of("visits", "\u00e4"), List.of("gone")),
+                RememberedEntities.adding("Counter", Set.of("visits"), Set.of("visits"), Extensions.NONE),
                 new LocateShard("Counter", 255, 7, NODE),
                 new ShardLocated("Counter", 0, 7, NODE, 12),
                 new DrainShard("Counter", 3, NODE, 12, 2),
@@ -144,7 +149,6 @@ class EnvelopeSerializerTest {
                         NODE, 7, 0, 1, new StreamPosition(2, 130, 9_000), 1, new Cbor(new byte[] {1, 2, 9, 0})));
     }
 
-    /** Their last field is optional, and is written only for a node that understands it. */
     static Stream<Envelope> framesOfAResend() {
         return Stream.of(
                 new StreamCredit(NODE, -7, 3, 1, new StreamPosition(2, 130, 9_000), Pauses.NONE, 0),
@@ -160,7 +164,7 @@ class EnvelopeSerializerTest {
     }
 
     @ParameterizedTest
-    @MethodSource("envelopes")
+    @MethodSource({"envelopes", "framesOfAResend"})
     void a_truncated_frame_is_rejected_and_counted(Envelope envelope) {
         byte[] bytes = SERIALIZER.toBinary(envelope);
         long before = TALLIES.malformedFrames.sum();
@@ -173,7 +177,11 @@ class EnvelopeSerializerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"A", "E", "S", "T", "K", "L", "B", "C", "OB", "OO", "OC", "OR", "HP", "HD", "X", ""})
+    @ValueSource(
+            strings = {
+                "A", "E", "S", "T", "U", "SC", "SP", "K", "M", "L", "W", "B", "C", "OB", "OO", "OC", "OR", "HP", "HD",
+                "X", ""
+            })
     void malformed_bytes_only_ever_throw_not_serializable(String manifest) {
         long seed = 42;
         SplittableRandom random = new SplittableRandom(seed);
@@ -182,7 +190,7 @@ class EnvelopeSerializerTest {
             byte[] bytes = new byte[random.nextInt(40)];
             random.nextBytes(bytes);
             if (bytes.length > 0 && random.nextBoolean()) {
-                bytes[0] = 1;
+                bytes[0] = (byte) (1 + random.nextInt(2));
             }
             try {
                 SERIALIZER.fromBinary(bytes, manifest);

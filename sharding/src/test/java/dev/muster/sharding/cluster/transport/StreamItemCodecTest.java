@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.entities.foundation.request.ReplyTo;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.foundation.request.SettlementQueryKey;
+import dev.muster.entityapi.codec.Cbor;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.sharding.RequestContext;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,15 +30,33 @@ class StreamItemCodecTest {
     }
 
     @Test
-    void the_query_flag_follows_all_fields_that_earlier_releases_read() {
-        byte[] plain =
-                StreamItemCodec.write(new StreamItem.Request(1, 1, ASK), null).bytes();
+    void a_tell_takes_an_optional_extension_of_a_newer_release_along() {
+        Extensions newer = Extensions.of(Extension.optional(99, out -> out.writeString("new")));
+        RequestDelivery tell = ASK.withReplyTo(ReplyTo.IGNORE).withSkipped(newer);
 
-        byte[] query = StreamItemCodec.write(
-                        new StreamItem.Request(1, 1, ASK.withPurpose(RequestDelivery.Purpose.QUERY)), null)
-                .bytes();
+        RequestDelivery received = transmit(tell.withContext(RequestContext.of("user", "ann")));
 
-        assertThat(query).startsWith(plain).hasSize(plain.length + 1);
+        assertThat(received.withReplyTo(ReplyTo.IGNORE).skipped()).isEqualTo(newer);
+        assertThat(received.context()).isEqualTo(RequestContext.of("user", "ann"));
+    }
+
+    @Test
+    void a_request_with_an_unknown_required_extension_is_refused_and_the_next_one_is_handled() {
+        FrameWriter batch = new FrameWriter(StreamItemCodec.VERSION);
+        for (RequestDelivery request :
+                List.of(ASK.withSkipped(Extensions.of(Extension.required(99, out -> {}))), ASK)) {
+            batch.writeBytes(StreamItemCodec.write(new StreamItem.Request(1, 1, request), null)
+                    .bytes());
+        }
+        List<String> calls = new ArrayList<>();
+        StreamItemCodec.Handler handler = (StreamItemCodec.Handler) Proxy.newProxyInstance(
+                StreamItemCodec.class.getClassLoader(),
+                new Class<?>[] {StreamItemCodec.Handler.class},
+                (proxy, method, arguments) -> calls.add(method.getName()));
+
+        StreamItemCodec.read(new Cbor(batch.finish()), handler);
+
+        assertThat(calls).containsExactly("onUnknownKind", "onRequest");
     }
 
     @Test
@@ -48,7 +71,7 @@ class StreamItemCodecTest {
     }
 
     @Test
-    void the_mark_of_a_pipe_result_follows_the_fields_of_a_tell_and_survives_a_hand_back() {
+    void the_mark_of_a_pipe_result_survives_a_hand_back() {
         RequestDelivery tell = ASK.withReplyTo(ReplyTo.IGNORE);
         RequestDelivery result =
                 tell.withPurpose(new RequestDelivery.PipeResult(-7, 9, new RequestDelivery.PipeSite(3, 4, 5)));
@@ -64,10 +87,6 @@ class StreamItemCodecTest {
         assertThat(returned.get(0).delivery().purpose()).isEqualTo(result.purpose());
         assertThat(transmit(result).purpose()).isEqualTo(result.purpose());
         assertThat(transmit(tell).isPipeResult()).isFalse();
-        assertThat(StreamItemCodec.write(new StreamItem.Request(1, 1, result), null)
-                        .bytes())
-                .startsWith(StreamItemCodec.write(new StreamItem.Request(1, 1, tell), null)
-                        .bytes());
     }
 
     private static RequestDelivery transmit(RequestDelivery delivery) {
