@@ -7,7 +7,9 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Write;
 import dev.muster.crdt.causal.WriteHistory;
+import dev.muster.crdt.keyspace.StoredFormat;
 import dev.muster.membership.marker.Internal;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -38,7 +40,6 @@ public record BoundedCounter(Shard shard, DotStore writes) {
     /** The upper limit, 2^56, for the sum of all additions by all replicas over the counter's lifetime. */
     public static final long MOST = 1L << 56;
 
-    private static final int VERSION = 1;
     private static final int MAX_REPLICAS = 2048;
 
     /**
@@ -55,7 +56,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
         static final Account EMPTY = new Account(0, 0, 0, Collections.emptySortedMap(), Collections.emptySortedSet());
 
         static Account decode(byte[] content) {
-            FrameReader reader = new FrameReader(content, VERSION);
+            FrameReader reader = StoredFormat.newReader(content);
             long added = reader.readVarintAtMost(MOST);
             long removed = reader.readVarintAtMost(MOST);
             long received = reader.readZigzag();
@@ -69,11 +70,12 @@ public record BoundedCounter(Shard shard, DotStore writes) {
             for (int i = 0; i < count; i++) {
                 released.add(reader.readFixed64());
             }
+            StoredFormat.finish(reader);
             return new Account(added, removed, received, given, released);
         }
 
         byte[] encode() {
-            FrameWriter writer = new FrameWriter(VERSION)
+            FrameWriter writer = StoredFormat.newWriter()
                     .writeVarint(added)
                     .writeVarint(removed)
                     .writeZigzag(received);
@@ -81,7 +83,7 @@ public record BoundedCounter(Shard shard, DotStore writes) {
             given.forEach((replica, amount) -> writer.writeFixed64(replica).writeVarint(amount));
             writer.writeVarint(released.size());
             released.forEach(writer::writeFixed64);
-            return writer.toBytes();
+            return StoredFormat.finish(writer, Extensions.NONE);
         }
 
         /** Returns the account's rights, excluding transfers from other live accounts. */

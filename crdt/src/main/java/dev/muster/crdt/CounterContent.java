@@ -1,6 +1,8 @@
 package dev.muster.crdt;
 
 import dev.muster.crdt.keyspace.DeltaFormat;
+import dev.muster.crdt.keyspace.StoredFormat;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -14,7 +16,7 @@ import java.util.TreeMap;
  * that it has observed.
  */
 sealed interface CounterContent {
-    int VERSION = 1;
+
     int PLAIN = 0;
     int TOTAL = 1;
     int RESET = 2;
@@ -57,7 +59,7 @@ sealed interface CounterContent {
         @Override
         public byte[] encode() {
             boolean isPlain = baseline.total == 0 && takeovers.isEmpty();
-            FrameWriter writer = new FrameWriter(VERSION)
+            FrameWriter writer = StoredFormat.newWriter()
                     .writeVarint(isPlain ? PLAIN : TOTAL)
                     .writeZigzag(total)
                     .writeVarint(baseline.sequence);
@@ -69,7 +71,7 @@ sealed interface CounterContent {
                     takeover.last.write(writer);
                 });
             }
-            return writer.toBytes();
+            return StoredFormat.finish(writer, Extensions.NONE);
         }
     }
 
@@ -87,9 +89,9 @@ sealed interface CounterContent {
     record Reset(SortedMap<Long, Marker> observed) implements CounterContent {
         @Override
         public byte[] encode() {
-            FrameWriter writer = new FrameWriter(VERSION).writeVarint(RESET).writeVarint(observed.size());
+            FrameWriter writer = StoredFormat.newWriter().writeVarint(RESET).writeVarint(observed.size());
             observed.forEach((replica, marker) -> marker.write(writer.writeFixed64(replica)));
-            return writer.toBytes();
+            return StoredFormat.finish(writer, Extensions.NONE);
         }
     }
 
@@ -103,20 +105,22 @@ sealed interface CounterContent {
     }
 
     static boolean isReset(byte[] content) {
-        return new FrameReader(content, VERSION).readVarint() == RESET;
+        return StoredFormat.newReader(content).readVarint() == RESET;
     }
 
     byte[] encode();
 
     static CounterContent decode(byte[] content) {
-        FrameReader reader = new FrameReader(content, VERSION);
+        FrameReader reader = StoredFormat.newReader(content);
         int kind = (int) reader.readVarintAtMost(RESET);
-        return switch (kind) {
+        CounterContent decoded = switch (kind) {
             case PLAIN -> new Total(reader.readZigzag(), new Marker(readSequence(reader), 0), List.of());
             case TOTAL -> new Total(reader.readZigzag(), Marker.read(reader), readTakeovers(reader));
             case RESET -> new Reset(readObserved(reader));
             default -> throw new MalformedFrameException("Unknown kind of counter content " + kind);
         };
+        StoredFormat.finish(reader);
+        return decoded;
     }
 
     private static long readSequence(FrameReader reader) {

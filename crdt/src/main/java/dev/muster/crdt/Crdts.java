@@ -18,7 +18,6 @@ import dev.muster.crdt.metrics.CrdtMetrics;
 import dev.muster.crdt.metrics.HandOverMetrics;
 import dev.muster.crdt.presence.PresenceTopics;
 import dev.muster.crdt.replication.DataTransfers;
-import dev.muster.crdt.replication.MemberCapabilities;
 import dev.muster.crdt.replication.MemberRoles;
 import dev.muster.crdt.replication.ReplicationStats;
 import dev.muster.crdt.replication.ReplicatorActor;
@@ -37,7 +36,6 @@ import dev.muster.membership.threads.NodeThreads;
 import dev.muster.membership.threads.ScheduledTask;
 import dev.muster.membership.threads.SteadyClock;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -258,18 +256,15 @@ public final class Crdts implements Values, ReplicatedData, AutoCloseable {
     }
 
     /**
-     * Returns the Pekko cluster roles with which a node advertises its durable keys, and its ability to merge
-     * hand-overs, to other members.
+     * Returns the Pekko cluster roles with which a node advertises its durable keys to other members.
      *
      * @param durableKeys the prefixes of the keys to store: at most 64 prefixes of 1 to 128 bytes each, or {@code *}
      *     for all keys. Corresponds to {@code muster.durable-keys}, which is empty by default.
      * @throws IllegalArgumentException if there are too many prefixes or one is invalid
      */
     public static List<String> roles(List<String> durableKeys) {
-        List<String> roles = new ArrayList<>(
+        return List.copyOf(
                 DurableKeyPrefixes.parse("muster.durable-keys", durableKeys).toRoles());
-        roles.add(MemberCapabilities.CARETAKER_ROLE);
-        return List.copyOf(roles);
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.ShardDifference;
 import dev.muster.crdt.causal.Write;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,13 +29,15 @@ public final class LogCommit {
     private static final int ROW_OVERHEAD_BYTES = 128;
 
     private final DurableKeyPrefixes snapshotPrefixes;
+    private final Extensions extensions;
     private final List<List<LogRecord.Part>> records = new ArrayList<>();
     private final SortedMap<Integer, CausalContext> contexts = new TreeMap<>();
     private long bytes = ROW_OVERHEAD_BYTES;
     private long lastRecordBytes;
 
     /** Creates a snapshot of the keys with these prefixes, or an incremental commit if there are no prefixes. */
-    LogCommit(DurableKeyPrefixes snapshotPrefixes) {
+    LogCommit(DurableKeyPrefixes snapshotPrefixes, Extensions extensions) {
+        this.extensions = extensions;
         this.snapshotPrefixes = snapshotPrefixes;
         records.add(new ArrayList<>());
     }
@@ -88,7 +91,11 @@ public final class LogCommit {
     /** Encodes the record at this zero-based index. Can be called from any thread. */
     public byte[] encodeRecord(int index) {
         return new LogRecord(
-                        isSnapshot() && index == 0, index == recordCount() - 1, snapshotPrefixes, records.get(index))
+                        isSnapshot() && index == 0,
+                        index == recordCount() - 1,
+                        snapshotPrefixes,
+                        records.get(index),
+                        index == 0 ? extensions : Extensions.NONE)
                 .encode();
     }
 

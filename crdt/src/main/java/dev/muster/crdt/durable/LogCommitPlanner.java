@@ -5,6 +5,7 @@ import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.ShardDifference;
 import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.Pure;
 import java.util.Arrays;
 import java.util.Set;
@@ -23,6 +24,7 @@ public final class LogCommitPlanner {
     private static final int MIN_BYTES_BETWEEN_SNAPSHOTS = 1 << 20;
 
     private final Keyspace keyspace;
+    private final Extensions skipped;
     private final Shard[] lastCompared = new Shard[Key.SHARDS];
     private final CausalContext[] storedContexts = new CausalContext[Key.SHARDS];
     private final CausalContext[] coveredContexts = new CausalContext[Key.SHARDS];
@@ -37,6 +39,7 @@ public final class LogCommitPlanner {
     public LogCommitPlanner(Keyspace keyspace, ReplayedLog replayed) {
         this.keyspace = keyspace;
         this.prefixes = replayed.prefixes();
+        this.skipped = replayed.extensions();
         Arrays.fill(storedContexts, CausalContext.EMPTY);
         Arrays.fill(coveredContexts, CausalContext.EMPTY);
     }
@@ -49,7 +52,9 @@ public final class LogCommitPlanner {
     public @Nullable LogCommit nextCommit(DurableKeyPrefixes requiredPrefixes, Set<Integer> awaitedShards) {
         boolean isSnapshot = bytesUntilSnapshot <= 0 || !coversPrefixes(requiredPrefixes);
         DurableKeyPrefixes allPrefixes = prefixes.union(requiredPrefixes);
-        LogCommit commit = new LogCommit(isSnapshot ? allPrefixes : DurableKeyPrefixes.NONE);
+        LogCommit commit = isSnapshot
+                ? new LogCommit(allPrefixes, skipped)
+                : new LogCommit(DurableKeyPrefixes.NONE, Extensions.NONE);
         for (int shardNumber = 0; shardNumber < Key.SHARDS; shardNumber++) {
             Shard current = keyspace.shard(shardNumber);
             ShardDifference difference = ShardDifference.between(

@@ -4,6 +4,8 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.DeltaFormat;
+import dev.muster.crdt.keyspace.StoredFormat;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import java.util.ArrayList;
@@ -12,15 +14,20 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * One record of the durable log, in storage format version 1.
+ * One record of the durable log, in the {@link StoredFormat}.
  *
  * @param beginsSnapshot whether this is the first record of a snapshot, which supersedes all earlier records once its
  *     commit is complete
  * @param endsCommit whether this is the last record of its commit
  * @param prefixes the key prefixes that a snapshot covers; empty in incremental commits
  */
-record LogRecord(boolean beginsSnapshot, boolean endsCommit, DurableKeyPrefixes prefixes, List<Part> parts) {
-    private static final int VERSION = 1;
+record LogRecord(
+        boolean beginsSnapshot,
+        boolean endsCommit,
+        DurableKeyPrefixes prefixes,
+        List<Part> parts,
+        Extensions extensions) {
+
     private static final long NO_SENDER = 0;
 
     /**
@@ -37,7 +44,7 @@ record LogRecord(boolean beginsSnapshot, boolean endsCommit, DurableKeyPrefixes 
 
     byte[] encode() {
         FrameWriter writer =
-                new FrameWriter(VERSION).writeVarint(beginsSnapshot ? 1 : 0).writeVarint(endsCommit ? 1 : 0);
+                StoredFormat.newWriter().writeVarint(beginsSnapshot ? 1 : 0).writeVarint(endsCommit ? 1 : 0);
         writer.writeVarint(prefixes.all().size());
         prefixes.all().forEach(writer::writeString);
         writer.writeVarint(parts.size());
@@ -45,11 +52,11 @@ record LogRecord(boolean beginsSnapshot, boolean endsCommit, DurableKeyPrefixes 
             DeltaFormat.write(writer.writeVarint(part.shard), NO_SENDER, part.change);
             DeltaFormat.write(writer, NO_SENDER, part.seen);
         }
-        return writer.toBytes();
+        return StoredFormat.finish(writer, extensions);
     }
 
     static LogRecord decode(byte[] bytes) {
-        FrameReader reader = new FrameReader(bytes, VERSION);
+        FrameReader reader = StoredFormat.newReader(bytes);
         boolean beginsSnapshot = reader.readVarintAtMost(1) == 1;
         boolean endsCommit = reader.readVarintAtMost(1) == 1;
         SortedSet<String> prefixes = new TreeSet<>();
@@ -63,7 +70,8 @@ record LogRecord(boolean beginsSnapshot, boolean endsCommit, DurableKeyPrefixes 
                     DeltaFormat.read(reader, NO_SENDER),
                     DeltaFormat.readContext(reader, NO_SENDER)));
         }
-        reader.expectEnd();
-        return new LogRecord(beginsSnapshot, endsCommit, new DurableKeyPrefixes(prefixes), parts);
+
+        return new LogRecord(
+                beginsSnapshot, endsCommit, new DurableKeyPrefixes(prefixes), parts, StoredFormat.finish(reader));
     }
 }

@@ -6,6 +6,8 @@ import dev.muster.crdt.causal.Dot;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.Write;
 import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import java.util.TreeMap;
 public final class ReplayedLog {
     private final SortedMap<Integer, ShardState> shards = new TreeMap<>();
     private DurableKeyPrefixes prefixes = DurableKeyPrefixes.NONE;
+    private Extensions extensions = Extensions.NONE;
 
     private static final class ShardState {
         final NavigableMap<Dot, Write> writes = new TreeMap<>();
@@ -58,6 +61,10 @@ public final class ReplayedLog {
     private void apply(LogRecord record) {
         if (record.beginsSnapshot()) {
             shards.clear();
+            extensions = Extensions.NONE;
+        }
+        for (Extension skipped : record.extensions().all()) {
+            extensions = extensions.with(skipped);
         }
         prefixes = prefixes.union(record.prefixes());
         for (LogRecord.Part recordPart : record.parts()) {
@@ -72,6 +79,11 @@ public final class ReplayedLog {
                             .clear());
             shardState.seen = shardState.seen.union(recordPart.seen());
         }
+    }
+
+    /** Returns the latest extension of each tag since the last snapshot. The next snapshot keeps them. */
+    Extensions extensions() {
+        return extensions;
     }
 
     DurableKeyPrefixes prefixes() {

@@ -14,7 +14,9 @@ import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.DeltaFormat;
 import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.crdt.keyspace.Keyspace;
+import dev.muster.crdt.keyspace.StoredFormat;
 import dev.muster.crdt.keyspace.UnacknowledgedWrites;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -35,7 +37,7 @@ import java.util.function.Function;
 /**
  * The writes that a node had made and the other members had not acknowledged when it stopped.
  *
- * <p>It is stored and replicated as <em>chunks</em>, in format version 1. Each chunk names its hand-over and its
+ * <p>It is stored and replicated as <em>chunks</em> of its bytes in the {@link StoredFormat}. Each chunk names its hand-over and its
  * position, so the chunks of several hand-overs can be mixed and repeated.
  *
  * @param replica the uid of the node
@@ -45,17 +47,26 @@ import java.util.function.Function;
  */
 @Pure
 public record HandOver(
-        long replica, long clusterId, DurableKeyPrefixes durablePrefixes, SortedMap<Integer, ShardHandOver> parts) {
+        long replica,
+        long clusterId,
+        DurableKeyPrefixes durablePrefixes,
+        SortedMap<Integer, ShardHandOver> parts,
+        Extensions extensions) {
     /** No chunk is larger, so that it can be an element of a set. */
     public static final int MAX_CHUNK_BYTES = CrdtStore.MAX_ELEMENT_BYTES;
 
-    private static final int VERSION = 1;
+    private static final int CHUNK_VERSION = 1;
     private static final int PAYLOAD_BYTES = MAX_CHUNK_BYTES - 64;
 
     /** Keeps each list below the length that {@link DeltaFormat} reads. */
     private static final int ITEMS_PER_LIST = 10_000;
 
     private static final List<WriteHistory.Origin> ORIGINS = List.of(WriteHistory.Origin.values());
+
+    public HandOver(
+            long replica, long clusterId, DurableKeyPrefixes durablePrefixes, SortedMap<Integer, ShardHandOver> parts) {
+        this(replica, clusterId, durablePrefixes, parts, Extensions.NONE);
+    }
 
     /** Returns the number of values that it writes or removes. */
     public int writeCount() {
@@ -69,7 +80,7 @@ public record HandOver(
         if (!prefixes.isEmpty()) {
             parts.forEach((shard, part) -> durable.put(shard, part.restrictedTo(prefixes::matches)));
         }
-        return new HandOver(replica, clusterId, durablePrefixes, durable);
+        return new HandOver(replica, clusterId, durablePrefixes, durable, extensions);
     }
 
     public boolean isMergedInto(Keyspace keyspace) {
@@ -94,7 +105,7 @@ public record HandOver(
         for (int index = 0; index < count; index++) {
             byte[] payload = Arrays.copyOfRange(
                     whole, index * PAYLOAD_BYTES, Math.min(whole.length, (index + 1) * PAYLOAD_BYTES));
-            chunks.add(new FrameWriter(VERSION)
+            chunks.add(new FrameWriter(CHUNK_VERSION)
                     .writeFixed64(id)
                     .writeVarint(count)
                     .writeVarint(index)
@@ -114,7 +125,7 @@ public record HandOver(
         Map<Long, HandOver> complete = new TreeMap<>();
         for (byte[] chunk : chunks) {
             try {
-                FrameReader reader = new FrameReader(chunk, VERSION);
+                FrameReader reader = new FrameReader(chunk, CHUNK_VERSION);
                 long id = reader.readFixed64();
                 long count = reader.readVarint();
                 SortedMap<Long, byte[]> payloads = payloadsById.computeIfAbsent(id, first -> new TreeMap<>());
@@ -133,6 +144,18 @@ public record HandOver(
         return List.copyOf(complete.values());
     }
 
+    /** Groups chunks by their hand-over, and omits the unreadable ones. */
+    public static Collection<List<byte[]>> groupChunks(Iterable<byte[]> chunks) {
+        Map<Long, List<byte[]>> groups = new TreeMap<>();
+        for (byte[] chunk : chunks) {
+            if (chunk.length > Long.BYTES && chunk[0] == CHUNK_VERSION) {
+                long id = new FrameReader(chunk, CHUNK_VERSION).readFixed64();
+                groups.computeIfAbsent(id, first -> new ArrayList<>()).add(chunk);
+            }
+        }
+        return groups.values();
+    }
+
     private static byte[] concatenate(Collection<byte[]> payloads) {
         ByteBuffer whole = ByteBuffer.allocate(
                 payloads.stream().mapToInt(payload -> payload.length).sum());
@@ -141,7 +164,7 @@ public record HandOver(
     }
 
     private byte[] encode() {
-        FrameWriter writer = new FrameWriter(VERSION).writeFixed64(replica).writeFixed64(clusterId);
+        FrameWriter writer = StoredFormat.newWriter().writeFixed64(replica).writeFixed64(clusterId);
         writeList(writer, durablePrefixes.all(), writer::writeString);
         writeList(writer, parts.entrySet(), entry -> {
             ShardHandOver part = entry.getValue();
@@ -161,11 +184,11 @@ public record HandOver(
                 history.versions().forEach(version -> writer.writeVarint(ORIGINS.indexOf(version.origin())));
             });
         });
-        return writer.toBytes();
+        return StoredFormat.finish(writer, extensions);
     }
 
     private static HandOver decode(byte[] bytes) {
-        FrameReader reader = new FrameReader(bytes, VERSION);
+        FrameReader reader = StoredFormat.newReader(bytes);
         long replica = reader.readFixed64();
         long clusterId = reader.readFixed64();
         SortedSet<String> prefixes = new TreeSet<>(readList(reader, next -> next.readString(CrdtStore.MAX_KEY_BYTES)));
@@ -183,8 +206,8 @@ public record HandOver(
             parts.put(
                     shard, new ShardHandOver(dots, new Delta(writes, records, CausalContext.EMPTY), removed, counters));
         }
-        reader.expectEnd();
-        return new HandOver(replica, clusterId, new DurableKeyPrefixes(prefixes), parts);
+
+        return new HandOver(replica, clusterId, new DurableKeyPrefixes(prefixes), parts, StoredFormat.finish(reader));
     }
 
     private static WriteHistory readHistory(FrameReader reader, long replica) {

@@ -9,7 +9,7 @@ import java.time.Duration;
 
 /**
  * The keys that hold Muster's own data. Their names have an empty map field, which applications cannot write and maps
- * do not list. Earlier releases replicate and store them like any other key.
+ * do not list. They are replicated and stored like any other key.
  */
 @Pure
 public final class HiddenKeys {

@@ -3,6 +3,7 @@ package dev.muster.crdt.presence;
 import dev.muster.crdt.Presence;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -70,6 +71,7 @@ record PresenceElement(Presence.Entry entry, long version) {
         writer.writeString(entry.session()).writeVarint(version).writeString(entry.key());
         writer.writeVarint(count);
         entry.metadata().forEach((name, value) -> writer.writeString(name).writeString(value));
+        Extensions.NONE.write(writer);
         return CrdtStore.requireValidElement(entry.key(), writer.toBytes());
     }
 
@@ -87,6 +89,7 @@ record PresenceElement(Presence.Entry entry, long version) {
                 metadata.put(
                         reader.readString(CrdtStore.MAX_ELEMENT_BYTES), reader.readString(CrdtStore.MAX_ELEMENT_BYTES));
             }
+            Extensions.read(reader, 0);
             return Optional.of(new PresenceElement(new Presence.Entry(key, session, node, metadata), version));
         } catch (MalformedFrameException | IllegalArgumentException malformed) {
             return Optional.empty();

@@ -34,6 +34,9 @@ final class HandOverMerger {
     private final CrdtGarbageCollector garbageCollector;
     private final List<HandOverReport> reports = new ArrayList<>();
 
+    /** Keeps the chunks as they were posted, because another release may encode the hand-over differently. */
+    private record Posted(HandOver handOver, List<byte[]> chunks) {}
+
     HandOverMerger(long self, Keyspace keyspace, MemberAgreement agreement, CrdtGarbageCollector garbageCollector) {
         this.agreement = agreement;
         this.self = self;
@@ -46,14 +49,16 @@ final class HandOverMerger {
         List<byte[]> chunks = new ArrayList<>();
         AWSet.in(keyspace.shard(POSTED.shard()), POSTED).forEach(chunks::add);
         // An unreadable one is from a later release, whose nodes merge it once one of them is first.
-        List<HandOver> ready = HandOver.fromChunks(chunks, problem -> {}).stream()
-                .filter(this::isReady)
+        List<Posted> ready = HandOver.groupChunks(chunks).stream()
+                .flatMap(group ->
+                        HandOver.fromChunks(group, problem -> {}).stream().map(handOver -> new Posted(handOver, group)))
+                .filter(posted -> isReady(posted.handOver()))
                 .toList();
-        for (HandOver handOver : ready) {
-            if (!handOver.isMergedInto(keyspace)) {
-                merge(nowNanos, handOver, onMerged);
+        for (Posted posted : ready) {
+            if (!posted.handOver().isMergedInto(keyspace)) {
+                merge(nowNanos, posted.handOver(), onMerged);
             }
-            for (byte[] chunk : handOver.toChunks()) {
+            for (byte[] chunk : posted.chunks()) {
                 keyspace.write(POSTED.shard(), shard -> AWSet.in(shard, POSTED).removed(self, chunk));
             }
             onMerged.accept(POSTED.shard(), CausalContext.EMPTY);

@@ -108,10 +108,9 @@ final class MemberAgreement {
         return sum;
     }
 
-    /** The trailing 0 is part of the hash that the previous release compares. */
     private long hashOf(int shardNumber, Shard shard) {
         CausalContext departed = departedDots(shard);
-        return departed.isEmpty() ? 0 : Fingerprint.of(shardNumber, departed.fingerprint(membersHash), 0);
+        return departed.isEmpty() ? 0 : Fingerprint.of(shardNumber, departed.fingerprint(membersHash));
     }
 
     /** Records the departed hash of a summary, and returns whether it matches this node's. */

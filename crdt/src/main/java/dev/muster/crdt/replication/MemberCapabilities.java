@@ -2,18 +2,15 @@ package dev.muster.crdt.replication;
 
 import dev.muster.crdt.durable.DurableKeyPrefixes;
 import dev.muster.crdt.keyspace.ExpiringPrefixes;
-import dev.muster.membership.swim.MembershipView;
 import java.util.Collection;
 
 /**
- * The optional replication features of a member, as advertised in its cluster roles.
+ * The replication settings of a member, as advertised in its cluster roles.
  *
  * @param durablePrefixes the prefixes of the keys that the member has configured as durable
  * @param expiringPrefixes the prefixes of the keys that the member has configured to expire
  */
 public record MemberCapabilities(DurableKeyPrefixes durablePrefixes, ExpiringPrefixes expiringPrefixes) {
-    /** A node of 846288a6, which is a member until it is refused, makes a member leave if it lacks this role. */
-    public static final String CARETAKER_ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "merges-hand-overs";
 
     /** The capabilities assumed for a member during the short time before its roles are known. */
     static final MemberCapabilities PRESUMED = new MemberCapabilities(DurableKeyPrefixes.NONE, ExpiringPrefixes.NONE);

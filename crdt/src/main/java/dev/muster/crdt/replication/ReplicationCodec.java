@@ -4,16 +4,16 @@ import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.DeltaFormat;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The wire format of {@link Envelope}: version, sender, receiver, message kind and body. Equal envelopes have equal
+ * The wire format of {@link Envelope}: version, extensions, sender, receiver, message kind and body. Equal envelopes have equal
  * bytes. Every length is checked against a limit before memory is allocated for it.
  */
 final class ReplicationCodec {
@@ -23,7 +23,7 @@ final class ReplicationCodec {
      */
     static final int MAX_FRAME_BYTES = 240 << 10;
 
-    private static final int WIRE_VERSION = 2;
+    private static final int WIRE_VERSION = 3;
 
     /** The minimum encoded size of one shard's delta. */
     private static final int MIN_SHARD_DELTA_BYTES = 5;
@@ -31,16 +31,14 @@ final class ReplicationCodec {
     /** The minimum encoded size of one reply in a batch. */
     private static final int MIN_REPLY_BYTES = 4;
 
-    /** The previous release expects a varint and this many numbers after a mismatch, and ignores their values. */
-    private static final int MISMATCH_PADDING_LONGS = 17;
-
     private static final int DELTAS = 1;
     private static final int ACK = 2;
     private static final int SUMMARY = 3;
     private static final int SHARD_HASHES = 4;
     private static final int FETCH_MISSING = 5;
     private static final int DIGEST_MISMATCH = 6;
-    // Kinds 7 and 8 are retired.
+    private static final int BATCH_QUERY = 7;
+    private static final int BATCH_REPLY = 8;
     private static final int CONTEXT_QUERY = 9;
     private static final int CONTEXT_REPLY = 10;
     private static final int RIGHTS_REQUEST = 11;
@@ -49,12 +47,12 @@ final class ReplicationCodec {
     private static final int DIGEST_QUERY = 14;
     private static final int DIGEST_REPLY = 15;
     private static final int CANCEL_FETCH = 16;
-    private static final int BATCH_REPLY = 17;
 
     private ReplicationCodec() {}
 
     static byte[] encode(Envelope envelope) {
         FrameWriter writer = new FrameWriter(WIRE_VERSION);
+        Extensions.NONE.write(writer);
         writer.writeFixed64(envelope.from()).writeFixed64(envelope.to());
         writeMessage(writer, envelope.from(), envelope.message());
         return writer.toBytes();
@@ -71,12 +69,12 @@ final class ReplicationCodec {
                     "frame must have at most " + MAX_FRAME_BYTES + " bytes, had " + bytes.length);
         }
         try {
-            FrameReader reader = new FrameReader(bytes, WIRE_VERSION);
-            if (reader.version() != WIRE_VERSION) {
-                throw new MalformedFrameException("version must be " + WIRE_VERSION + ", was " + reader.version());
-            }
+            FrameReader reader = FrameReader.ofVersion(bytes, WIRE_VERSION);
+            Extensions.read(reader, 0);
             long senderUid = reader.readFixed64();
-            return new Envelope(senderUid, reader.readFixed64(), readMessage(reader, senderUid));
+            Envelope envelope = new Envelope(senderUid, reader.readFixed64(), readMessage(reader, senderUid));
+            reader.expectEnd();
+            return envelope;
         } catch (IllegalArgumentException outOfRange) {
             // The message records validate their arguments, so a rejected value cannot have come from a valid sender.
             throw new MalformedFrameException("Frame contains an invalid value: " + outOfRange.getMessage());
@@ -120,31 +118,19 @@ final class ReplicationCodec {
             DeltaFormat.write(writer, senderUid, reply.dots());
             writer.writeFixed64(reply.hash());
         } else if (message instanceof ReplicationMessage.DigestMismatch mismatch) {
-            writer.writeVarint(DIGEST_MISMATCH).writeVarint(mismatch.shard()).writeVarint(0);
-            Collections.nCopies(MISMATCH_PADDING_LONGS, 0L).forEach(writer::writeFixed64);
+            writer.writeVarint(DIGEST_MISMATCH).writeVarint(mismatch.shard());
         } else if (message instanceof ReplicationMessage.ContextQuery query) {
             writer.writeVarint(CONTEXT_QUERY).writeVarint(query.queryId()).writeVarint(query.shard());
         } else if (message instanceof ReplicationMessage.ContextReply reply) {
-            writer.writeVarint(CONTEXT_REPLY).writeVarint(reply.queryId());
-            DeltaFormat.write(writer, senderUid, reply.context());
-            if (reply.isJoining()) {
-                writer.writeVarint(1);
-            }
+            writeContextReply(writer.writeVarint(CONTEXT_REPLY), senderUid, reply);
         } else if (message instanceof ReplicationMessage.BatchQuery query) {
-            int first = query.shards().get(0);
-            writeMessage(
-                    writer,
-                    senderUid,
-                    new ReplicationMessage.ContextQuery(ContextQueries.queryId(query.round(), first), first));
-            writer.writeVarint(query.shards().size() - 1L);
-            query.shards().stream().skip(1).forEach(writer::writeVarint);
+            writer.writeVarint(BATCH_QUERY)
+                    .writeVarint(query.round())
+                    .writeVarint(query.shards().size());
+            query.shards().forEach(writer::writeVarint);
         } else if (message instanceof ReplicationMessage.BatchReply batch) {
             writer.writeVarint(BATCH_REPLY).writeVarint(batch.replies().size());
-            for (ReplicationMessage.ContextReply reply : batch.replies()) {
-                writer.writeVarint(reply.queryId());
-                DeltaFormat.write(writer, senderUid, reply.context());
-                writer.writeVarint(reply.isJoining() ? 1 : 0);
-            }
+            batch.replies().forEach(reply -> writeContextReply(writer, senderUid, reply));
         } else if (message instanceof ReplicationMessage.RightsRequest rightsRequest) {
             writer.writeVarint(RIGHTS_REQUEST).writeString(rightsRequest.name()).writeVarint(rightsRequest.amount());
         } else if (message instanceof ReplicationMessage.PersistRequest persistRequest) {
@@ -181,13 +167,15 @@ final class ReplicationCodec {
             case DIGEST_REPLY ->
                 new ReplicationMessage.DigestReply(
                         reader.readVarint(), DeltaFormat.readContext(reader, senderUid), reader.readFixed64());
-            case DIGEST_MISMATCH -> readDigestMismatch(reader);
-            case CONTEXT_QUERY -> readContextQuery(reader);
-            case CONTEXT_REPLY -> readContextReply(reader, senderUid, /* isInBatch= */ false);
+            case DIGEST_MISMATCH -> new ReplicationMessage.DigestMismatch(readShard(reader));
+            case CONTEXT_QUERY -> new ReplicationMessage.ContextQuery(reader.readVarint(), readShard(reader));
+            case BATCH_QUERY ->
+                new ReplicationMessage.BatchQuery(
+                        reader.readVarint(), reader.readList(Key.SHARDS, 1, ReplicationCodec::readShard));
+            case CONTEXT_REPLY -> readContextReply(reader, senderUid);
             case BATCH_REPLY ->
                 new ReplicationMessage.BatchReply(readList(
-                        () -> readContextReply(reader, senderUid, /* isInBatch= */ true),
-                        reader.readCount(Key.SHARDS, MIN_REPLY_BYTES)));
+                        () -> readContextReply(reader, senderUid), reader.readCount(Key.SHARDS, MIN_REPLY_BYTES)));
             case RIGHTS_REQUEST ->
                 new ReplicationMessage.RightsRequest(reader.readString(CrdtStore.MAX_KEY_BYTES), reader.readVarint());
             case PERSIST_REQUEST ->
@@ -207,23 +195,14 @@ final class ReplicationCodec {
                         count));
     }
 
-    private static ReplicationMessage readContextQuery(FrameReader reader) {
-        long queryId = reader.readVarint();
-        int first = readShard(reader);
-        if (reader.remaining() == 0) {
-            return new ReplicationMessage.ContextQuery(queryId, first);
-        }
-        List<Integer> shards = new ArrayList<>(List.of(first));
-        shards.addAll(readList(() -> readShard(reader), reader.readCount(Key.SHARDS - 1, 1)));
-        return new ReplicationMessage.BatchQuery(ContextQueries.roundOf(queryId), shards);
+    private static void writeContextReply(FrameWriter writer, long senderUid, ReplicationMessage.ContextReply reply) {
+        DeltaFormat.write(writer.writeVarint(reply.queryId()), senderUid, reply.context());
+        writer.writeVarint(reply.isJoining() ? 1 : 0);
     }
 
-    private static ReplicationMessage.ContextReply readContextReply(
-            FrameReader reader, long senderUid, boolean isInBatch) {
+    private static ReplicationMessage.ContextReply readContextReply(FrameReader reader, long senderUid) {
         return new ReplicationMessage.ContextReply(
-                reader.readVarint(),
-                DeltaFormat.readContext(reader, senderUid),
-                (isInBatch || reader.remaining() > 0) && reader.readVarintAtMost(1) == 1);
+                reader.readVarint(), DeltaFormat.readContext(reader, senderUid), reader.readVarintAtMost(1) == 1);
     }
 
     private static ReplicationMessage readFetchMissing(FrameReader reader, long senderUid) {
@@ -232,13 +211,6 @@ final class ReplicationCodec {
         long hash = reader.readFixed64();
         CausalContext context = DeltaFormat.readContext(reader, senderUid);
         return new ReplicationMessage.FetchMissing(shard, salt, hash, context);
-    }
-
-    private static ReplicationMessage readDigestMismatch(FrameReader reader) {
-        int shard = readShard(reader);
-        reader.readVarint();
-        readList(reader::readFixed64, MISMATCH_PADDING_LONGS);
-        return new ReplicationMessage.DigestMismatch(shard);
     }
 
     private static int readShard(FrameReader reader) {

@@ -134,8 +134,7 @@ public sealed interface ReplicationMessage {
     record ContextReply(long queryId, CausalContext context, boolean isJoining) implements ReplicationMessage {}
 
     /**
-     * Requests the receiver's causal contexts for several shards. It is encoded as a {@link ContextQuery} for the first
-     * one, followed by the others.
+     * Requests the receiver's causal contexts for several shards.
      *
      * @param round determines the IDs of the replies; see {@link ContextQueries}
      */

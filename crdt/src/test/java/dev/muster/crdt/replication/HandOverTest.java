@@ -7,11 +7,13 @@ import static dev.muster.crdt.replication.DurableSchedule.set;
 import static dev.muster.crdt.replication.SimulatedCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.crdt.AWSet;
 import dev.muster.crdt.BoundedCounter;
 import dev.muster.crdt.CrdtSettings;
 import dev.muster.crdt.PNCounter;
 import dev.muster.crdt.causal.CausalContext;
 import dev.muster.crdt.causal.Delta;
+import dev.muster.crdt.causal.Fingerprint;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.causal.ShardHandOver;
@@ -23,6 +25,9 @@ import dev.muster.crdt.keyspace.CrdtStore;
 import dev.muster.crdt.keyspace.HiddenKeys;
 import dev.muster.faults.Delay;
 import dev.muster.faults.link.LinkFaults;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +64,41 @@ class HandOverTest {
         HandOver.fromChunks(handOver.toChunks(), Assertions::fail).get(0).post(poster.store, poster.id.uid());
         cluster.runFor(10 * SECOND);
         assertThat(cluster.areEqual()).isTrue();
+    }
+
+    @Test
+    void a_hand_over_in_format_1_is_read_and_its_chunk_is_removed_although_it_is_now_encoded_differently() {
+        byte[] whole = new FrameWriter(1)
+                .writeFixed64(77)
+                .writeFixed64(1)
+                .writeVarint(0)
+                .writeVarint(0)
+                .toBytes();
+        byte[] chunk = new FrameWriter(1)
+                .writeFixed64(Fingerprint.of(whole))
+                .writeVarint(1)
+                .writeVarint(0)
+                .writeBytes(whole)
+                .toBytes();
+        CrdtStore store = cluster.node(0).store;
+        Key posted = HiddenKeys.HAND_OVERS;
+
+        store.write(posted.shard(), shard -> AWSet.in(shard, posted).added(store.replica(), chunk));
+        cluster.runFor(10 * SECOND);
+
+        assertThat(HandOver.fromChunks(List.of(chunk), Assertions::fail))
+                .containsExactly(new HandOver(77, 1, DurableKeyPrefixes.NONE, new TreeMap<>()));
+        assertThat(AWSet.in(store.shard(posted.shard()), posted).size()).isZero();
+    }
+
+    @Test
+    void a_hand_over_that_is_passed_on_keeps_an_unknown_extension() {
+        Extensions unknown = Extensions.of(Extension.optional(9, out -> out.writeString("new")));
+        HandOver stored = new HandOver(77, 1, DurableKeyPrefixes.NONE, new TreeMap<>(), unknown);
+
+        HandOver read = HandOver.fromChunks(stored.toChunks(), Assertions::fail).get(0);
+
+        assertThat(read.durablePart(DurableKeyPrefixes.NONE).extensions()).isEqualTo(unknown);
     }
 
     @Test

@@ -11,8 +11,11 @@ import dev.muster.crdt.causal.Delta;
 import dev.muster.crdt.causal.Key;
 import dev.muster.crdt.causal.Shard;
 import dev.muster.crdt.keyspace.HiddenKeys;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.membership.wire.UnknownExtensionException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -137,40 +140,42 @@ class ReplicationCodecTest {
     }
 
     @Test
-    void a_batch_query_begins_with_the_query_for_its_first_shard() {
-        byte[] batch = ReplicationCodec.encode(new Envelope(A, B, new ReplicationMessage.BatchQuery(7, List.of(3, 4))));
-
-        assertThat(batch)
-                .startsWith(ReplicationCodec.encode(
-                        new Envelope(A, B, new ReplicationMessage.ContextQuery(ContextQueries.queryId(7, 3), 3))));
-    }
-
-    @Test
     void an_oversized_frame_is_rejected_without_being_parsed() {
         assertThatThrownBy(() -> ReplicationCodec.decode(new byte[ReplicationCodec.MAX_FRAME_BYTES + 1]))
                 .isInstanceOf(MalformedFrameException.class)
                 .hasMessageContaining("245760");
     }
 
-    /** Version 1 stored the replicas at other positions, so its frames could be misread. */
     @Test
-    void a_version_1_frame_is_rejected() {
-        byte[] frame = ReplicationCodec.encode(new Envelope(A, B, new ReplicationMessage.Ack(7)));
-        frame[0] = 1;
+    void a_frame_of_an_earlier_release_is_rejected() {
+        byte[] frame = new FrameWriter(2)
+                .writeFixed64(A)
+                .writeFixed64(B)
+                .writeVarint(2)
+                .writeVarint(7)
+                .toBytes();
 
         assertThatThrownBy(() -> ReplicationCodec.decode(frame))
                 .isInstanceOf(MalformedFrameException.class)
-                .hasMessage("version must be 2, was 1");
+                .hasMessage("version must be 3, was 2");
     }
 
     @Test
-    void the_padding_of_a_mismatch_is_ignored() {
-        FrameWriter frame = new FrameWriter(2).writeFixed64(A).writeFixed64(B).writeVarint(6);
-        frame.writeVarint(3).writeVarint(2).writeFixed64(0x45L << 56);
-        Collections.nCopies(16, -1L).forEach(frame::writeFixed64);
+    void an_unknown_extension_is_skipped_unless_it_is_required() {
+        assertThat(ReplicationCodec.decode(ackWith(Extension.optional(9, out -> out.writeString("new")))))
+                .isEqualTo(new Envelope(A, B, new ReplicationMessage.Ack(7)));
+        assertThatThrownBy(() -> ReplicationCodec.decode(ackWith(Extension.required(9, out -> {}))))
+                .isInstanceOf(UnknownExtensionException.class);
+    }
 
-        assertThat(ReplicationCodec.decode(frame.toBytes()).message())
-                .isEqualTo(new ReplicationMessage.DigestMismatch(3));
+    private static byte[] ackWith(Extension extension) {
+        FrameWriter frame = new FrameWriter(3);
+        Extensions.of(extension).write(frame);
+        return frame.writeFixed64(A)
+                .writeFixed64(B)
+                .writeVarint(2)
+                .writeVarint(7)
+                .toBytes();
     }
 
     @Test
