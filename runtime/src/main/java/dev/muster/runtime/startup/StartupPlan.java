@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.formation.MembershipConfigValidator;
 import dev.muster.membership.risk.AcceptedRisks;
+import dev.muster.membership.swim.ClusterFeatures;
 import dev.muster.persistence.cassandra.DriverSettings;
 import dev.muster.persistence.provider.CheckedStore;
 import dev.muster.persistence.provider.ServedStore;
@@ -165,6 +166,7 @@ public record StartupPlan(
     StartupPlan withFeatures(List<NodeFeature> features) {
         try {
             List<String> roles = new ArrayList<>(List.of(Standing.STARTING_ROLE));
+            roles.addAll(ClusterFeatures.toRoles(ClusterFeatures.OF_THIS_RELEASE));
             features.forEach(feature -> roles.addAll(feature.configure(config, types.hosted(), protocol)));
             return new StartupPlan(settings, NodeConfig.withRoles(config, roles), types, protocol, store, checkedStore);
         } catch (IllegalArgumentException e) {
