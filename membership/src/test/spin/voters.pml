@@ -3,8 +3,8 @@
  * one-owner.pml assumes that every voter counts a joiner against its own quorums before any node counts that joiner for
  * theirs. This model checks that assumption, and that joiners cost the founder nothing until one has finished starting.
  *
- * Node 0 founds a cluster, and the others may join it. The last one may run a release that counts every member that is
- * up. Nodes learn of joiners at any time, and a node that stops taking steps has crashed or is cut off. One member may
+ * Node 0 founds a cluster, and the others may join it. The last one may be a plain Pekko node, which counts every member that
+ * is up. Nodes learn of joiners at any time, and a node that stops taking steps has crashed or is cut off. One member may
  * be downed without the others having noticed. Sets of nodes are bit masks.
  *
  * Each macro below puts back a shortcut, and must break a property. */
@@ -24,11 +24,11 @@
 #ifndef UNHEARD_ELDERS_ARE_STARTING
 #define UNHEARD_ELDERS_ARE_STARTING 0
 #endif
-#ifndef OLD_RELEASE_IS_IGNORED
-#define OLD_RELEASE_IS_IGNORED 0
+#ifndef PLAIN_NODE_IS_IGNORED
+#define PLAIN_NODE_IS_IGNORED 0
 #endif
 
-byte joined = 1, up = 1, down, old;
+byte joined = 1, up = 1, down, plain;
 byte finished = 1;          /* Nodes whose start has finished. */
 byte members[N];            /* The members in each node's gossip. */
 byte elders[N];             /* The members that were up before each node. */
@@ -36,16 +36,16 @@ byte heard[N];              /* The members whose standing each node has received
 byte started[N], voters[N]; /* The members that have at least that standing for each node, including itself. */
 byte grantors[N];
 
-#define IS_VOTER(n) (HAS(up & ~down, n) && HAS(voters[n] | old, n))
-#define CERTAIN(n) (members[n] & up & (HAS(old, n) -> 255 : voters[n] | old))
-#define POSSIBLE(n) (members[n] & (HAS(old, n) || STARTING_MEMBERS_COUNT -> 255 : \
-        started[n] | old | (UNHEARD_ELDERS_ARE_STARTING -> 0 : elders[n] & ~heard[n])))
+#define IS_VOTER(n) (HAS(up & ~down, n) && HAS(voters[n] | plain, n))
+#define CERTAIN(n) (members[n] & up & (HAS(plain, n) -> 255 : voters[n] | plain))
+#define POSSIBLE(n) (members[n] & (HAS(plain, n) || STARTING_MEMBERS_COUNT -> 255 : \
+        started[n] | plain | (UNHEARD_ELDERS_ARE_STARTING -> 0 : elders[n] & ~heard[n])))
 #define HAS_SEEN(n, joiner) (!HAS(up & ~down, n) || HAS(members[n], joiner))
 #define MAY_TALK (HAS(members[a], b) && HAS(members[b], a))
 
 inline see(nodes) {
     members[a] = members[a] | (nodes);
-    started[a] = ((members[a] & old) != 0 && !OLD_RELEASE_IS_IGNORED -> members[a] : started[a])
+    started[a] = ((members[a] & plain) != 0 && !PLAIN_NODE_IS_IGNORED -> members[a] : started[a])
 }
 
 inline report(from, to) {
@@ -77,14 +77,14 @@ end:
     /* The premise of quorum intersection. */
     :: d_step { IS_VOTER(a) && IS_VOTER(b) -> assert((CERTAIN(a) & ~POSSIBLE(b)) == 0) }
     /* The founder is a quorum alone. */
-    :: d_step { finished == 1 && old == 0 -> assert(POSSIBLE(0) == 1) }
+    :: d_step { finished == 1 && plain == 0 -> assert(POSSIBLE(0) == 1) }
     od
 }
 
 init {
     atomic {
         if
-        :: old = BIT(N - 1)
+        :: plain = BIT(N - 1)
         :: skip
         fi;
         members[0] = 1; started[0] = 1; voters[0] = 1;

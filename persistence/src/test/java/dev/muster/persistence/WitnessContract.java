@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.RecordFlags;
 import dev.muster.membership.record.Witness;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
@@ -70,6 +73,17 @@ public abstract class WitnessContract {
 
         assertThat(await(witness(secondSystem, "other").read())).isEqualTo(ClusterRecord.NONE);
         assertThat(await(witness(secondSystem, "one").read())).isEqualTo(one);
+    }
+
+    @Test
+    void a_challenge_and_an_unknown_optional_extension_are_stored() {
+        Extensions unknown = Extensions.of(Extension.optional(99, out -> out.writeString("new")));
+        ClusterRecord record = RecordFlags.withChallenge(
+                ClusterRecord.NONE.next(1, members(A), List.of(B)).withExtensions(unknown), 5);
+
+        await(witness(firstSystem, "extended").replace(record));
+
+        assertThat(await(witness(secondSystem, "extended").read())).isEqualTo(record);
     }
 
     private static SortedSet<NodeId> members(NodeId... members) {

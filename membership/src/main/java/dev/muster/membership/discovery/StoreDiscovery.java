@@ -3,6 +3,7 @@ package dev.muster.membership.discovery;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.RecordFlags;
 import dev.muster.membership.record.Witness;
 import java.io.IOException;
 import java.time.Duration;
@@ -80,7 +81,7 @@ public final class StoreDiscovery implements ContactPointDiscovery {
             nodes.add(self);
         }
         if (!nodes.equals(stored.voters()) && !stored.equals(ClusterRecord.UNKEPT)) {
-            stored = await(startingNodes.replace(stored.next(0, nodes, List.of())));
+            stored = await(startingNodes.replace(RecordFlags.clear(stored.next(0, nodes, List.of()))));
         }
         isFinished = !isStarting && !stored.voters().contains(self);
         return stored.voters();

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
  * shared file. The operating system releases the lock when the process exits.
  *
  * <p>A free lock proves an exit only if it was held before: this node has seen that, or the {@link LockRegister} shows
- * it. Otherwise, the other node may be on another machine, in another container, or of a release that takes no lock.
+ * it. Otherwise, the other node may be on another machine or in another container, or may have taken no lock.
  * Thread safe; the methods may block on the file system.
  */
 public final class NodeFileLocks {

@@ -70,7 +70,7 @@ final class AdmissionCheck {
 
     /** Returns whether this node may join the cluster now, and otherwise asks its members if that is due. */
     boolean checkOrAsk(long nowNanos, long clusterId, List<FormationOutput> outputs) {
-        List<NodeId> liveMembers = answeringMembersOf(clusterId);
+        List<NodeId> liveMembers = view.membersOf(clusterId);
         long replyCount = liveMembers.stream().filter(memberCounts::containsKey).count();
         NavigableSet<NodeId> members = new TreeSet<>(liveMembers);
         members.removeIf(member -> !mustReachAll || memberCounts.getOrDefault(member, Integer.MAX_VALUE) <= replyCount);
@@ -104,22 +104,15 @@ final class AdmissionCheck {
         return false;
     }
 
-    private List<NodeId> answeringMembersOf(long clusterId) {
-        return view.membersOf(clusterId).stream()
-                .filter(member -> view.advertises(member, AdvertisedState::checksAddresses))
-                .toList();
-    }
-
     /** Returns the live members of a cluster that have not replied to this node. */
     List<NodeId> silentMembersOf(long clusterId) {
-        return answeringMembersOf(clusterId).stream()
+        return view.membersOf(clusterId).stream()
                 .filter(member -> !memberCounts.containsKey(member))
                 .toList();
     }
 
     void onReply(long nowNanos, NodeId from, FormationMessage.AddressReply reply, List<FormationOutput> outputs) {
         if (mustReachAll
-                && reply.queryNanos() != 0
                 && nowNanos - reply.queryNanos() >= maxRoundTripNanos
                 && !view.advertises(from, peer -> peer.lease() != AdvertisedState.LeaseStatus.VALID)) {
             return;
@@ -161,7 +154,7 @@ final class AdmissionCheck {
             FormationMessage.AddressQuery query, NodeId joiner, Set<NodeId> members, boolean hasStore) {
         long clusterId = query.attemptId();
         int otherCount = (int)
-                answeringMembersOf(clusterId).stream().filter(members::contains).count();
+                view.membersOf(clusterId).stream().filter(members::contains).count();
         return new FormationMessage.AddressReply(
                 clusterId, findAddressHolder(joiner, members, hasStore), otherCount + 1, query.sentNanos());
     }

@@ -1,7 +1,11 @@
 package dev.muster.membership.formation;
 
 import dev.muster.membership.NodeId;
-import java.nio.ByteBuffer;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.MalformedFrameException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -14,24 +18,23 @@ import java.util.stream.Collectors;
  * @param kind how far the node has progressed toward membership
  * @param clusterId the node's cluster for {@link Kind#FORMING} and {@link Kind#MEMBER}, and 0 otherwise
  * @param lease the status of the node lease for {@link Kind#MEMBER}, and {@link LeaseStatus#UNKNOWN} otherwise
- * @param checksAddresses whether the node takes part in the {@link AdmissionCheck}, which earlier releases do not
  * @param storeId identifies the store of the node or, if it has none, of the other members of its cluster; 0 if there
- *     is none, and in earlier releases. A copy of a store has the id of the original
+ *     is none. A copy of a store has the id of the original
  * @param isRecorded whether the node has a store, and has found its cluster in that store's cluster record
  */
-public record AdvertisedState(
-        Kind kind, long clusterId, LeaseStatus lease, boolean checksAddresses, long storeId, boolean isRecorded) {
-    /** The encoded size without the optional bytes. */
-    public static final int MIN_BYTES = 1 + Long.BYTES;
+public record AdvertisedState(Kind kind, long clusterId, LeaseStatus lease, long storeId, boolean isRecorded) {
+    private static final int VERSION = 1;
 
-    private static final int STORE_OFFSET = MIN_BYTES + 2;
-    private static final int MAX_BYTES = STORE_OFFSET + Long.BYTES + 1;
-    private static final byte LEASE_VALID = 1;
-    private static final byte LEASE_NONE = 2;
+    /** The kinds and the lease statuses in the order of their wire codes, which start at 1. */
+    private static final List<Kind> KINDS =
+            List.of(Kind.YOUNG, Kind.UNFORMED, Kind.JOINER, Kind.FORMING, Kind.MEMBER, Kind.OUT);
+
+    private static final List<LeaseStatus> LEASE_STATUSES =
+            List.of(LeaseStatus.UNKNOWN, LeaseStatus.VALID, LeaseStatus.NONE);
 
     /** Whether a member holds a node lease from a quorum of its cluster. */
     public enum LeaseStatus {
-        /** The node does not report its lease, as in earlier Muster versions. Such a member is assumed to hold one. */
+        /** The node has not checked its lease yet. Such a member is assumed to hold one. */
         UNKNOWN,
         /** The member holds a valid lease. */
         VALID,
@@ -48,26 +51,20 @@ public record AdvertisedState(
          * The node has no cluster and started so recently that a vote cast at its address before a restart may still
          * matter.
          */
-        YOUNG(1),
+        YOUNG,
         /** The node has no cluster, and tries to form one if it is the contact point with the lowest address. */
-        UNFORMED(2),
+        UNFORMED,
         /**
          * The node has no cluster and is not one of its own contact points. It can vote and join, but never forms a
          * cluster.
          */
-        JOINER(3),
+        JOINER,
         /** The node belongs to a cluster that is not confirmed yet and may still be dissolved. */
-        FORMING(4),
+        FORMING,
         /** The node is a member of a confirmed cluster. */
-        MEMBER(5),
+        MEMBER,
         /** The node has left its cluster and never forms or joins one again. */
-        OUT(6);
-
-        private final int code;
-
-        Kind(int code) {
-            this.code = code;
-        }
+        OUT;
 
         /** Returns whether a state of this kind carries a cluster id. */
         boolean hasCluster() {
@@ -90,23 +87,19 @@ public record AdvertisedState(
     }
 
     AdvertisedState(Kind kind, long clusterId, LeaseStatus lease) {
-        this(kind, clusterId, lease, false, 0, false);
-    }
-
-    AdvertisedState withChecksAddresses(boolean isChecking) {
-        return new AdvertisedState(kind, clusterId, lease, isChecking, storeId, isRecorded);
+        this(kind, clusterId, lease, 0, false);
     }
 
     /** Returns a copy with the given store. */
     public AdvertisedState withStore(long nextStoreId, boolean isInRecord) {
-        return new AdvertisedState(kind, clusterId, lease, checksAddresses, nextStoreId, isInRecord);
+        return new AdvertisedState(kind, clusterId, lease, nextStoreId, isInRecord);
     }
 
     static AdvertisedState withoutCluster(Kind kind) {
         return new AdvertisedState(kind, 0, LeaseStatus.UNKNOWN);
     }
 
-    /** Returns the state of a member of a confirmed cluster that does not report its lease. */
+    /** Returns the state of a member of a confirmed cluster that has not checked its lease yet. */
     public static AdvertisedState member(long clusterId) {
         return member(clusterId, LeaseStatus.UNKNOWN);
     }
@@ -130,54 +123,39 @@ public record AdvertisedState(
         return isMember() && clusterId == otherClusterId;
     }
 
-    /**
-     * Encodes this state as one byte for the kind, eight for the cluster id, one for the lease status, one for
-     * {@link #checksAddresses}, eight for the store id and one for {@link #isRecorded}. Trailing fields that are 0 are
-     * omitted.
-     */
     public byte[] toBytes() {
-        int optionalBytes = checksAddresses ? 2 : lease == LeaseStatus.UNKNOWN ? 0 : 1;
-        byte[] bytes = new byte[storeId != 0 ? MAX_BYTES : MIN_BYTES + optionalBytes];
-        ByteBuffer.wrap(bytes).put((byte) kind.code).putLong(clusterId);
-        if (lease != LeaseStatus.UNKNOWN) {
-            bytes[MIN_BYTES] = lease == LeaseStatus.VALID ? LEASE_VALID : LEASE_NONE;
-        }
-        if (checksAddresses) {
-            bytes[MIN_BYTES + 1] = 1;
-        }
-        if (storeId != 0) {
-            ByteBuffer.wrap(bytes).position(STORE_OFFSET).putLong(storeId).put((byte) (isRecorded ? 1 : 0));
-        }
-        return bytes;
+        FrameWriter out = new FrameWriter(VERSION)
+                .writeVarint(KINDS.indexOf(kind) + 1L)
+                .writeFixed64(clusterId)
+                .writeVarint(LEASE_STATUSES.indexOf(lease) + 1L)
+                .writeFixed64(storeId)
+                .writeVarint(isRecorded ? 1 : 0);
+        Extensions.NONE.write(out);
+        return out.toBytes();
     }
 
     /**
      * Decodes the result of {@link #toBytes}. Returns empty for anything else, such as the metadata of a node that does
-     * not run formation. Any further bytes belong to a later version and are skipped.
+     * not run formation.
      */
     public static Optional<AdvertisedState> parse(byte[] bytes) {
-        if (bytes.length < MIN_BYTES) {
+        if (bytes.length == 0) {
             return Optional.empty();
         }
-        long clusterId = ByteBuffer.wrap(bytes).getLong(1);
-        boolean hasStore = bytes.length >= MAX_BYTES;
-        for (Kind kind : Kind.values()) {
-            if (kind.code == bytes[0] && kind.hasCluster() == (clusterId != 0)) {
-                return Optional.of(new AdvertisedState(
-                        kind,
-                        clusterId,
-                        kind == Kind.MEMBER ? parseLease(bytes) : LeaseStatus.UNKNOWN,
-                        bytes.length > MIN_BYTES + 1 && bytes[MIN_BYTES + 1] == 1,
-                        hasStore ? ByteBuffer.wrap(bytes).getLong(STORE_OFFSET) : 0,
-                        hasStore && bytes[MAX_BYTES - 1] == 1));
-            }
+        try {
+            FrameReader in = FrameReader.ofVersion(bytes, VERSION);
+            AdvertisedState state = new AdvertisedState(
+                    in.readOneOf(KINDS),
+                    in.readFixed64(),
+                    in.readOneOf(LEASE_STATUSES),
+                    in.readFixed64(),
+                    in.readVarintAtMost(1) == 1);
+            Extensions.read(in, 0);
+            in.expectEnd();
+            return Optional.of(state);
+        } catch (MalformedFrameException | IllegalArgumentException malformed) {
+            return Optional.empty();
         }
-        return Optional.empty();
-    }
-
-    private static LeaseStatus parseLease(byte[] bytes) {
-        byte code = bytes.length > MIN_BYTES ? bytes[MIN_BYTES] : 0;
-        return code == LEASE_VALID ? LeaseStatus.VALID : code == LEASE_NONE ? LeaseStatus.NONE : LeaseStatus.UNKNOWN;
     }
 
     /** Returns the peers that advertise that they have no lease. */

@@ -31,6 +31,12 @@ final class CandidacyPolicy {
         if (!view.hasLookupResult()) {
             return "is waiting for the first lookup of its contact points";
         }
+        NodeId earlier = view.findNodeOfEarlierRelease(
+                nowNanos, context.listeningPeriod().multipliedBy(2));
+        if (earlier != null && !recordedCluster.isRecordKept()) {
+            return "is waiting for " + earlier.address() + ", which runs an earlier release of Muster. "
+                    + RecordedClusterTracker.FULL_STOP;
+        }
         if (!view.isSelfContactPoint()) {
             return "is not one of its contact points [" + FormationAttempt.formatContacts(view.contacts())
                     + "], so it is waiting for one of them to form or join a cluster; " + describeVisibleNodes();

@@ -68,6 +68,8 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
 
     record IsolationChanged(Isolation isolation) implements Command {}
 
+    record EarlierReleaseHeard(NodeId node) implements Command {}
+
     private record LookupSucceeded(ContactPointDiscovery.LookupResult result) implements Command {}
 
     private record LookupFailed(String reason) implements Command {}
@@ -161,6 +163,9 @@ final class FormationActor extends AbstractBehavior<FormationActor.Command> impl
                     isolation = changed.isolation();
                     return reportPeers();
                 })
+                .onMessage(
+                        EarlierReleaseHeard.class,
+                        heard -> execute(protocol.onEarlierReleaseHeard(nowNanos(), heard.node())))
                 .onMessage(ClusterEventReceived.class, received -> onClusterEvent(received.event()))
                 .onMessage(LookupSucceeded.class, lookupSucceeded -> onLookupSucceeded(lookupSucceeded.result()))
                 .onMessage(LookupFailed.class, lookupFailed -> finishLookup(lookupFailed.reason()))

@@ -10,16 +10,14 @@ import dev.muster.membership.wire.Pure;
 import java.util.List;
 
 /**
- * Encodes and decodes formation {@link Packet}s. A frame contains the version, the cluster name, the sender, the
- * message kind and the attempt id, followed by the fields of that kind. Trailing bytes are fields of a later version
- * and are skipped. No frame is longer than {@link #MAX_BYTES}.
+ * Encodes and decodes formation {@link Packet}s. After the header of {@link ClusterFrames}, a frame contains the sender,
+ * the message kind and the attempt id, followed by the fields of that kind. No frame is longer than {@link #MAX_BYTES}.
  */
 @Pure
 public final class FormationCodec {
     /** The maximum frame size, which fits a rejection with the longest possible names. */
     public static final int MAX_BYTES = 1_024;
 
-    private static final int VERSION = 1;
     private static final int VOTE_REQUEST = 1;
     private static final int VOTE = 2;
     private static final int REJECTION = 3;
@@ -49,7 +47,7 @@ public final class FormationCodec {
 
     public byte[] encode(Packet packet) {
         FormationMessage message = packet.message();
-        FrameWriter frame = frames.newWriter(VERSION);
+        FrameWriter frame = frames.newWriter();
         frame.writeNode(packet.from());
         if (message instanceof FormationMessage.VoteRequest request) {
             writeHeader(frame, VOTE_REQUEST, request)
@@ -99,7 +97,9 @@ public final class FormationCodec {
         }
         FrameReader frame = frames.newReader(bytes);
         NodeId from = frame.readNode();
-        return new Packet(from, readMessage(frame));
+        FormationMessage message = readMessage(frame);
+        frame.expectEnd();
+        return new Packet(from, message);
     }
 
     private static FormationMessage readMessage(FrameReader frame) {
@@ -123,14 +123,13 @@ public final class FormationCodec {
             case RELEASE -> new FormationMessage.Release(attempt);
             case INVITE -> new FormationMessage.Invite(attempt);
             case CONFIRM -> new FormationMessage.Confirm(attempt);
-            case ADDRESS_QUERY ->
-                new FormationMessage.AddressQuery(attempt, frame.remaining() > 0 ? frame.readFixed64() : 0);
+            case ADDRESS_QUERY -> new FormationMessage.AddressQuery(attempt, frame.readFixed64());
             case ADDRESS_REPLY ->
                 new FormationMessage.AddressReply(
                         attempt,
                         frame.readNode(),
-                        frame.remaining() > 0 ? (int) frame.readVarintAtMost(Integer.MAX_VALUE) : 0,
-                        frame.remaining() > 0 ? frame.readFixed64() : 0);
+                        (int) frame.readVarintAtMost(Integer.MAX_VALUE),
+                        frame.readFixed64());
             case EXIT_PROOF -> new FormationMessage.ExitProof(attempt, frame.readNode());
             default -> throw new MalformedFrameException("kind must be between 1 and 9, was " + kind);
         };

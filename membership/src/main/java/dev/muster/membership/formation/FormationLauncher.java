@@ -162,6 +162,10 @@ public final class FormationLauncher {
                     context.getSelf().tell(new FormationActor.IsolationChanged(changed.isolation()));
                 }
             });
+            dependencies
+                    .swim()
+                    .setEarlierReleaseListener(
+                            node -> context.getSelf().tell(new FormationActor.EarlierReleaseHeard(node)));
             return FormationActor.create(dependencies);
         });
         return SwimExtension.clusterActorProps(

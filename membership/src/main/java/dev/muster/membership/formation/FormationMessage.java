@@ -77,7 +77,7 @@ public sealed interface FormationMessage {
     /**
      * Asks a member whether an earlier node at the sender's address is still a member. The id is the cluster's.
      *
-     * @param sentNanos the time on the sender's clock, or 0 if its release does not report that
+     * @param sentNanos the time on the sender's clock
      */
     record AddressQuery(long attemptId, long sentNanos) implements FormationMessage {}
 
@@ -85,9 +85,8 @@ public sealed interface FormationMessage {
      * The reply to an {@link AddressQuery}.
      *
      * @param holder the member that has the address, or the asking node itself if it may join
-     * @param memberCount the number of live members that answer such queries, as the sender sees them and including
-     *     the sender; 0 if its release does not report that
-     * @param queryNanos the time in the query, or 0 if the sender's release does not return it
+     * @param memberCount the number of live members, as the sender sees them and including the sender
+     * @param queryNanos the time in the query
      */
     record AddressReply(long attemptId, NodeId holder, int memberCount, long queryNanos) implements FormationMessage {}
 

@@ -112,6 +112,12 @@ public final class FormationProtocol {
         return advance(nowNanos, new ArrayList<>());
     }
 
+    /** Handles a frame from a node with this cluster's name whose release needs a full stop before this one starts. */
+    public List<FormationOutput> onEarlierReleaseHeard(long nowNanos, NodeId node) {
+        view.onEarlierReleaseHeard(nowNanos, node);
+        return advance(nowNanos, new ArrayList<>());
+    }
+
     private void updateView(long nowNanos) {
         view.updatePeers(nowNanos, strangers.ownPeers(advertisedState(), members, recordedCluster::mayBeRecorded));
     }

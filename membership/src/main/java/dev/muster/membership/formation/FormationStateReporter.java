@@ -72,9 +72,9 @@ final class FormationStateReporter {
             long storeId,
             boolean isRecorded,
             List<FormationOutput> outputs) {
-        AdvertisedState advertisedState = computeAdvertisedState(stage, maturity, target)
-                .withChecksAddresses(true)
-                .withStore(storeId, isRecorded);
+        AdvertisedState advertisedState =
+                computeAdvertisedState(stage, maturity, target).withStore(storeId, isRecorded);
+
         if (!advertisedState.equals(lastAdvertised)) {
             lastAdvertised = advertisedState;
             outputs.add(new FormationOutput.Advertise(advertisedState));

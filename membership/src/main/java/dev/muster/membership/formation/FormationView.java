@@ -3,6 +3,7 @@ package dev.muster.membership.formation;
 import dev.muster.membership.ContactPoint;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterIds;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node's view of its surroundings during formation: the discovered contact points, the live peers with their
@@ -28,6 +30,8 @@ final class FormationView {
     private SortedSet<NodeId> liveContacts = Collections.emptySortedSet();
     private boolean hasLookupResult;
     private long stableSinceNanos;
+    private @Nullable NodeId earlierReleaseNode;
+    private long earlierReleaseHeardNanos;
 
     FormationView(NodeId self, long nowNanos) {
         this.self = self;
@@ -211,8 +215,15 @@ final class FormationView {
         return state != null && test.test(state);
     }
 
-    boolean hasPeerOfEarlierRelease() {
-        return peers.values().stream().anyMatch(peer -> !peer.checksAddresses());
+    void onEarlierReleaseHeard(long nowNanos, NodeId node) {
+        earlierReleaseNode = node;
+        earlierReleaseHeardNanos = nowNanos;
+    }
+
+    /** Returns the node of an earlier release that has last sent a frame, if it did so within {@code period}. */
+    @Nullable
+    NodeId findNodeOfEarlierRelease(long nowNanos, Duration period) {
+        return nowNanos - earlierReleaseHeardNanos < period.toNanos() ? earlierReleaseNode : null;
     }
 
     Set<NodeId> peers() {

@@ -3,7 +3,7 @@ package dev.muster.membership.formation;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordChallenge;
-import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.RecordFlags;
 import dev.muster.membership.record.VoterEvidence;
 import dev.muster.membership.rules.FormationRule;
 import java.time.Duration;
@@ -22,11 +22,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The recorded cluster may be replaced if it does not answer a {@link RecordChallenge}. If all of its voters have
  * left or are proven to have exited, it is enough to wait for the leases of former members to expire.
  *
- * <p>Earlier releases do not answer challenges, so their silence is not enough. At least half of such a cluster's
+ * <p>The oldest releases do not answer challenges, so their silence is not enough. At least half of such a cluster's
  * voters must also appear to be gone: another node has the address, the address is local and its port is closed, or DNS
  * discovery no longer returns it.
  */
 final class RecordedClusterTracker {
+    static final String FULL_STOP = "The upgrade to this release needs a full stop: stop all old nodes first";
+
     private static final long READ_INTERVAL_NANOS = 1_000_000_000L;
 
     private final @Nullable Duration maxLeaseDuration;
@@ -98,10 +100,10 @@ final class RecordedClusterTracker {
         }
     }
 
-    /** Returns this node's own proofs for its peers, or none if the peers may run a release that cannot read them. */
+    /** Returns this node's own proofs for its peers. */
     List<FormationMessage> exitProofs() {
         ClusterRecord record = lastRecord;
-        return record == null || record.clusterId() == 0 || !RecordMarks.isAnswering(record)
+        return record == null || record.clusterId() == 0 || record.voters().isEmpty()
                 ? List.of()
                 : evidence.exited().stream()
                         .<FormationMessage>map(node -> new FormationMessage.ExitProof(record.clusterId(), node))
@@ -150,8 +152,8 @@ final class RecordedClusterTracker {
         if (lastRecord != null && !isRequestPending) {
             markRequestSent(nowNanos);
             ownClusterIds.add(clusterId);
-            outputs.add(new FormationOutput.WriteRecord(RecordMarks.reset(
-                    lastRecord.next(clusterId, new TreeSet<>(List.of(founder)), membersToRemember(lastRecord)), true)));
+            outputs.add(new FormationOutput.WriteRecord(RecordFlags.clear(
+                    lastRecord.next(clusterId, new TreeSet<>(List.of(founder)), membersToRemember(lastRecord)))));
         }
     }
 
@@ -160,7 +162,7 @@ final class RecordedClusterTracker {
         if (isUnjoinedFirstCluster(record)) {
             return List.of();
         }
-        List<NodeId> former = RecordMarks.formerMembers(record);
+        List<NodeId> former = record.out();
         return record.voters().isEmpty() ? List.of(former.get(former.size() - 1)) : List.copyOf(record.voters());
     }
 
@@ -169,7 +171,7 @@ final class RecordedClusterTracker {
      * such a cluster must not lower the quorum for the next one.
      */
     private static boolean isUnjoinedFirstCluster(ClusterRecord record) {
-        return record.voters().size() + RecordMarks.formerMembers(record).size() <= 1;
+        return record.voters().size() + record.out().size() <= 1;
     }
 
     private void markRequestSent(long nowNanos) {
@@ -189,14 +191,13 @@ final class RecordedClusterTracker {
             isReplaceableImmediately = true;
             return;
         }
-        // A restarted node of an earlier release uses the store too, and may be waiting for this one to form a cluster.
-        showsLife = evidence.showsLife() && !view.hasPeerOfEarlierRelease();
+        showsLife = evidence.showsLife();
         isRecordCopied = !record.voters().isEmpty() && strangers.hasReportedMemberOf(record.clusterId());
         if (showsLife || isRecordCopied) {
             challenge.restart();
         }
         isReplaceableImmediately =
-                record.voters().isEmpty() && evidence.exited().containsAll(RecordMarks.formerMembers(record));
+                record.voters().isEmpty() && evidence.exited().containsAll(record.out());
         possiblyLiveVoters = new TreeSet<>(record.voters());
         possiblyLiveVoters.removeIf(node -> exitedVoters.contains(node)
                 || evidence.refusing().contains(node)
@@ -206,7 +207,7 @@ final class RecordedClusterTracker {
         }
         boolean doesHalfAppearGone =
                 2 * possiblyLiveVoters.size() <= record.voters().size();
-        isChallengeConclusive = RecordMarks.isAnswering(record) || doesHalfAppearGone;
+        isChallengeConclusive = RecordFlags.isAnswering(record) || doesHalfAppearGone;
         boolean haveAllExitedNow = exitedVoters.containsAll(record.voters())
                 || (doesHalfAppearGone && context.disables(FormationRule.CHALLENGE));
         if (haveAllExitedNow && (!haveAllExited || record.revision() != lastRevision)) {
@@ -287,10 +288,11 @@ final class RecordedClusterTracker {
                     + "its own certificate authority";
         } else if (haveAllExited) {
             return "its members have stopped, and their leases are about to expire";
-        } else if (showsLife && !RecordMarks.isAnswering(record)) {
-            return "it appears to be running an earlier release at " + voters + ". Stop it, or join it by setting "
-                    + "muster.host and muster.seeds. If it has crashed, close other programs that use the store and "
-                    + "start again, or run: ./muster ctl cluster without";
+        } else if (challenge.wasAnswered() && RecordFlags.isOfEarlierRelease(record)) {
+            return "it is running an earlier release of Muster at " + voters + ". " + FULL_STOP;
+        } else if (showsLife && RecordFlags.isOfEarlierRelease(record)) {
+            return "it appears to be running an earlier release of Muster at " + voters + ". " + FULL_STOP
+                    + ". If it has crashed, close other programs that use the store and start again, or run: ./muster ctl cluster without";
         } else if ((challenge.wasAnswered() || showsLife) && usesStoreDiscovery) {
             return "it is running at " + voters + ", and this node joins it as soon as one of those members answers. "
                     + "If this lasts, check that they and this node reach each other at their muster.host addresses, "
@@ -305,7 +307,7 @@ final class RecordedClusterTracker {
         }
         return "of its " + record.voters().size() + " members, ["
                 + FormationAttempt.formatAddresses(List.copyOf(possiblyLiveVoters))
-                + "] may still be running; start them, or declare them permanently gone with: ./muster ctl "
-                + "cluster without";
+                + "] may still be running an earlier release of Muster. " + FULL_STOP
+                + ". If they have stopped, start this release at their addresses, or declare them permanently gone with: ./muster ctl cluster without";
     }
 }

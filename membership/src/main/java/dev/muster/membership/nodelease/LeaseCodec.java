@@ -5,6 +5,7 @@ import dev.muster.membership.downing.Standing;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.ClusterRecordCodec;
 import dev.muster.membership.record.RecordConfirmation;
 import dev.muster.membership.wire.ClusterFrames;
 import dev.muster.membership.wire.FrameReader;
@@ -13,16 +14,14 @@ import dev.muster.membership.wire.MalformedFrameException;
 import dev.muster.membership.wire.Pure;
 import java.util.BitSet;
 import java.util.List;
-import java.util.TreeSet;
 
 /**
- * Encodes and decodes a {@link LeaseMessage} together with its sender. A frame contains the version, the cluster name,
- * the sender, the message kind, the message number, and then the fields of that kind. Trailing bytes belong to a later
- * version and are ignored.
+ * Encodes and decodes a {@link LeaseMessage} together with its sender. After the header of
+ * {@link ClusterFrames}, a frame contains the sender, the message kind, the message number, and the fields of that kind.
  */
 @Pure
 public final class LeaseCodec {
-    private static final int VERSION = 1;
+
     private static final int MIN_ENTRY_BYTES = 12;
     private static final int MAX_ROSTER_SIZE = 4096;
     private static final int RENEW = 1;
@@ -52,7 +51,7 @@ public final class LeaseCodec {
     public record Packet(NodeId from, LeaseMessage message) {}
 
     public byte[] encode(Packet packet) {
-        FrameWriter frame = frames.newWriter(VERSION).writeNode(packet.from());
+        FrameWriter frame = frames.newWriter().writeNode(packet.from());
         if (packet.message() instanceof LeaseMessage.Renew renewal) {
             frame.writeVarint(RENEW)
                     .writeVarint(renewal.number())
@@ -72,17 +71,9 @@ public final class LeaseCodec {
             frame.writeVarint(vote.recordRevision());
             frame.writeVarint(vote.outlived().size());
             vote.outlived().forEach(frame::writeNode);
-            if (vote.confirmedNanos() != LeaseMessage.CHALLENGES_UNSUPPORTED) {
-                frame.writeVarint(vote.confirmedNanos()).writeVarint(STANDINGS.indexOf(vote.standing()) + 1L);
-                frame.writeVarint(vote.answersPolls() ? 1 : 0);
-            }
+            frame.writeVarint(vote.confirmedNanos()).writeVarint(STANDINGS.indexOf(vote.standing()) + 1L);
         } else if (packet.message() instanceof LeaseMessage.RecordUpdate update) {
-            ClusterRecord record = update.record();
-            frame.writeVarint(RECORD_UPDATE).writeVarint(record.revision()).writeFixed64(record.clusterId());
-            frame.writeVarint(record.voters().size());
-            record.voters().forEach(frame::writeNode);
-            frame.writeVarint(record.out().size());
-            record.out().forEach(frame::writeNode);
+            ClusterRecordCodec.write(frame.writeVarint(RECORD_UPDATE).writeVarint(update.number()), update.record());
         } else if (packet.message() instanceof LeaseMessage.Poll poll) {
             writePoll(frame, poll);
         } else if (packet.message() instanceof LeaseMessage.Ballot ballot) {
@@ -136,6 +127,7 @@ public final class LeaseCodec {
             case BALLOT -> readBallot(frame, number);
             default -> new LeaseMessage.RecordUpdate(readRecord(frame, number));
         };
+        frame.expectEnd();
         return new Packet(from, message);
     }
 
@@ -144,24 +136,8 @@ public final class LeaseCodec {
                 LeaseMessage.MAX_NODES,
                 MIN_ENTRY_BYTES,
                 entry -> new Claim(entry.readNode(), entry.readOneOf(CLAIM_KINDS)));
-        return new LeaseMessage.Renew(number, claims, readRecordRevision(frame), readStanding(frame));
-    }
-
-    /** Reads the optional standing. A release that does not send it makes every member a voter. */
-    private static Standing readStanding(FrameReader frame) {
-        return frame.remaining() == 0 ? Standing.VOTER : frame.readOneOf(STANDINGS);
-    }
-
-    /** Reads the optional revision, which releases without record support do not send. */
-    private static long readRecordRevision(FrameReader frame) {
-        return frame.remaining() == 0 ? LeaseMessage.RECORD_UNSUPPORTED : frame.readVarintAtMost(Long.MAX_VALUE);
-    }
-
-    private static ClusterRecord readRecord(FrameReader frame, long revision) {
-        long clusterId = frame.readFixed64();
-        List<NodeId> voters = frame.readList(ClusterRecord.MOST_VOTERS, MIN_ENTRY_BYTES - 1, FrameReader::readNode);
-        List<NodeId> out = frame.readList(ClusterRecord.MOST_OUT, MIN_ENTRY_BYTES - 1, FrameReader::readNode);
-        return new ClusterRecord(revision, clusterId, new TreeSet<>(voters), out);
+        return new LeaseMessage.Renew(
+                number, claims, frame.readVarintAtMost(Long.MAX_VALUE), frame.readOneOf(STANDINGS));
     }
 
     private static LeaseMessage readVote(FrameReader frame, long number) {
@@ -171,17 +147,13 @@ public final class LeaseCodec {
                 LeaseMessage.MAX_NODES,
                 MIN_ENTRY_BYTES,
                 entry -> new RemainingLease(entry.readNode(), entry.readVarintAtMost(RemainingLease.MAX_NANOS)));
-        long recordRevision = readRecordRevision(frame);
-        List<NodeId> outlived = frame.remaining() == 0
-                ? List.of()
-                : frame.readList(LeaseMessage.MAX_NODES, MIN_ENTRY_BYTES - 1, FrameReader::readNode);
-        long confirmedNanos = frame.remaining() == 0
-                ? LeaseMessage.CHALLENGES_UNSUPPORTED
-                : frame.readVarintAtMost(RecordConfirmation.VALIDITY_NANOS);
-        Standing standing = readStanding(frame);
-        boolean answersPolls = frame.remaining() > 0 && frame.readVarint() == 1;
+        long recordRevision = frame.readVarintAtMost(Long.MAX_VALUE);
+        List<NodeId> outlived = frame.readList(LeaseMessage.MAX_NODES, MIN_ENTRY_BYTES - 1, FrameReader::readNode);
+        long confirmedNanos = frame.readVarintAtMost(RecordConfirmation.VALIDITY_NANOS);
+        Standing standing = frame.readOneOf(STANDINGS);
+
         return new LeaseMessage.Vote(
-                number, grant, remainingLeases, recordRevision, outlived, confirmedNanos, standing, answersPolls);
+                number, grant, remainingLeases, recordRevision, outlived, confirmedNanos, standing);
     }
 
     private static LeaseMessage readPoll(FrameReader frame, long number) {
@@ -213,5 +185,13 @@ public final class LeaseCodec {
                 frame.readList(LeaseMessage.MAX_NODES, MIN_ENTRY_BYTES - 1, FrameReader::readNode),
                 frame.readVarintAtMost(Long.MAX_VALUE),
                 frame.readVarintAtMost(RecordConfirmation.VALIDITY_NANOS));
+    }
+
+    private static ClusterRecord readRecord(FrameReader frame, long revision) {
+        ClusterRecord record = ClusterRecordCodec.read(frame);
+        if (record.revision() != revision) {
+            throw new MalformedFrameException("revision must be " + revision + ", was " + record.revision());
+        }
+        return record;
     }
 }

@@ -199,8 +199,7 @@ public final class LeaseGrantor {
                         recordedVoters.record().revision(),
                         outlived,
                         confirmation.ownRemainingNanos(nowNanos),
-                        ownStanding,
-                        true));
+                        ownStanding));
     }
 
     private boolean isDenied(NodeId node, Collection<NodeId> inheritedVictims) {

@@ -3,7 +3,6 @@ package dev.muster.membership.nodelease;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Standing;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.membership.record.RecordChallenge;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,12 +15,6 @@ public sealed interface LeaseMessage {
     /** The maximum number of claims or remaining leases in one message. */
     int MAX_NODES = 500;
 
-    /** The record revision of a sender whose release does not support the cluster record. */
-    long RECORD_UNSUPPORTED = -1;
-
-    /** The confirmation time in the vote of a release that does not answer a {@link RecordChallenge}. */
-    long CHALLENGES_UNSUPPORTED = -1;
-
     /**
      * Returns the number of the renewal that this message makes or answers, or the revision of the record that it
      * carries.
@@ -32,8 +25,7 @@ public sealed interface LeaseMessage {
      * Requests a lease and lists the members that the sender intends to down. A claim stays in effect until a later
      * renewal from the sender omits it or the sender is removed.
      *
-     * @param recordRevision the revision of the sender's newest cluster record, 0 if it has none, or
-     *     {@link #RECORD_UNSUPPORTED}
+     * @param recordRevision the revision of the sender's newest cluster record, or 0 if it has none
      * @param standing the sender's own standing
      */
     record Renew(long number, List<Claim> claims, long recordRevision, Standing standing) implements LeaseMessage {
@@ -54,11 +46,9 @@ public sealed interface LeaseMessage {
      * @param recordRevision the voter's record revision, as in {@link Renew}. The grant counts only if the receiver's
      *     record is at least as new
      * @param outlived the members that the voter has proven dead while it held a lease. Empty unless the renewal has
-     *     claims and the lease is granted, and always empty from a release in which a minority cannot continue
-     * @param confirmedNanos the time left of the voter's own confirmation of the record, or
-     *     {@link #CHALLENGES_UNSUPPORTED}
+     *     claims and the lease is granted
+     * @param confirmedNanos the time left of the voter's own confirmation of the record
      * @param standing the sender's own standing
-     * @param answersPolls whether the voter's release answers a {@link Poll}
      */
     record Vote(
             long number,
@@ -67,8 +57,7 @@ public sealed interface LeaseMessage {
             long recordRevision,
             List<NodeId> outlived,
             long confirmedNanos,
-            Standing standing,
-            boolean answersPolls)
+            Standing standing)
             implements LeaseMessage {
         public Vote {
             requireNumber(number);

@@ -57,11 +57,8 @@ public final class LeasePolls {
     private final PollCollector collector;
     private final CollectorChoice choice;
 
-    /** The members that are known to answer polls, including this node. */
+    /** The members that this node has heard from, and the node itself. */
     private final SortedSet<NodeId> participants = new TreeSet<>();
-
-    /** The members whose release does not answer polls. While there is one, all nodes renew directly. */
-    private final SortedSet<NodeId> abstainers = new TreeSet<>();
 
     private final SortedMap<NodeId, LastPoll> lastPolls = new TreeMap<>();
     private Census census = Census.EMPTY;
@@ -120,27 +117,18 @@ public final class LeasePolls {
         suspected = nextSuspected;
         participants.add(self);
         participants.removeIf(node -> !next.isIn(node));
-        abstainers.removeIf(node -> !next.isIn(node));
+
         lastPolls.keySet().retainAll(participants);
         collector.retainMembers(participants);
     }
 
-    /** Notes whether a member's release answers polls, as its direct vote states. */
-    public void onVote(NodeId from, boolean answersPolls) {
-        if (answersPolls) {
-            participants.add(from);
-        } else if (isLarge()) {
-            abstainers.add(from);
-        }
-    }
-
-    private boolean isLarge() {
-        return ClusterSize.isLarge(census.voters().size(), faults);
+    public void onVote(NodeId from) {
+        participants.add(from);
     }
 
     /** Returns whether this node obtains its routine renewals through polls. It answers those of others in any case. */
     public boolean isActive() {
-        return isLarge() && abstainers.isEmpty();
+        return ClusterSize.isLarge(census.voters().size(), faults);
     }
 
     /** Asks another collector and sends this node's own polls, as far as these are due. */
@@ -236,13 +224,10 @@ public final class LeasePolls {
 
     /**
      * Returns whether every voter allows for the later start of a polled lease when the voters change. It does if its
-     * release knows polls and its view is large, which the members that have been up guarantee.
+     * view is large, which the members that have been up guarantee.
      */
     private boolean mayDelayStart() {
-        SortedSet<NodeId> others = census.possible();
-        others.removeAll(census.down());
-        return participants.containsAll(others)
-                && ClusterSize.isLarge(census.settled().size(), faults);
+        return ClusterSize.isLarge(census.settled().size(), faults);
     }
 
     private static List<NodeId> select(List<NodeId> roster, BitSet positions) {

@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
  * safety does not depend on it. Not thread safe.
  */
 public final class RenewalScheduler {
-    /** In a large cluster, a routine renewal goes to a majority plus one in this many members. */
-    private static final int MARGIN_DIVISOR = 20;
 
     private final NodeId self;
     private final LeaseHolder holder;
@@ -66,10 +64,6 @@ public final class RenewalScheduler {
     public void requestGrantsOfAll() {
         announcements.restart();
         isUrgent = true;
-    }
-
-    private boolean isLargeCluster(int memberCount) {
-        return ClusterSize.isLarge(memberCount, faults);
     }
 
     public void onVote(NodeId voter, LeaseMessage.Vote vote) {
@@ -123,9 +117,9 @@ public final class RenewalScheduler {
         boolean isRoutine = !isUrgent
                 && renewal.claims().isEmpty()
                 && (wasRecentlyRenewed || faults.disables(DowningRule.ASK_THE_REST));
-        // A small cluster has no margin, so one silent member would delay every second renewal.
+        // One silent member would delay every second renewal.
         silentMembers.retainAll(members);
-        boolean maySkipMembers = isRoutine && (isLargeCluster(members.size()) || silentMembers.isEmpty());
+        boolean maySkipMembers = isRoutine && silentMembers.isEmpty();
         SortedSet<NodeId> recipients = maySkipMembers ? selectRecipients(members, renewal.number()) : members;
         silentMembers.addAll(recipients);
         silentMembers.remove(self);
@@ -146,8 +140,8 @@ public final class RenewalScheduler {
         List<NodeId> ring = List.copyOf(members);
         int selfIndex = members.headSet(self).size();
         SortedSet<NodeId> selected = new TreeSet<>();
-        int margin = isLargeCluster(ring.size()) ? ring.size() / MARGIN_DIVISOR + 1 : 0;
-        for (int step = 0; step <= ring.size() / 2 + margin; step++) {
+
+        for (int step = 0; step <= ring.size() / 2; step++) {
             selected.add(
                     ring.get(Math.floorMod(renewalNumber % 2 == 0 ? selfIndex + step : selfIndex - step, ring.size())));
         }

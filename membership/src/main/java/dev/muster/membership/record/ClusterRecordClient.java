@@ -67,7 +67,7 @@ public final class ClusterRecordClient {
                     .thenApply(hasExpired -> new ProbedRecord(
                             record, new VoterEvidence(new TreeSet<>(), new TreeSet<>(), false, hasExpired)));
         }
-        boolean ignoresChallenges = !record.voters().isEmpty() && !RecordMarks.isAnswering(record);
+        boolean ignoresChallenges = !record.voters().isEmpty() && !RecordFlags.isAnswering(record);
         CompletionStage<Boolean> activity = ignoresChallenges && witness instanceof ActivityWitness observer
                 ? CompletableFuture.supplyAsync(
                                 () -> fileLocks.existedBefore(ClusterIds.formedBy(record.clusterId())), probeExecutor)
@@ -83,7 +83,7 @@ public final class ClusterRecordClient {
         SortedSet<NodeId> exited = new TreeSet<>();
         SortedSet<NodeId> refusing = new TreeSet<>();
         int running = 0;
-        for (NodeId node : record.voters().isEmpty() ? RecordMarks.formerMembers(record) : record.voters()) {
+        for (NodeId node : record.voters().isEmpty() ? record.out() : record.voters()) {
             switch (fileLocks.check(node)) {
                 case EXITED -> exited.add(node);
                 case RUNNING -> running++;

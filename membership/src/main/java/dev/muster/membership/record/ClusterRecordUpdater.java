@@ -11,9 +11,7 @@ import dev.muster.membership.rules.DowningRule;
 import dev.muster.membership.rules.PlantedFaults;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
@@ -50,11 +48,6 @@ public final class ClusterRecordUpdater {
     private final long intervalNanos;
 
     private final long leaseNanos;
-
-    private final SortedSet<NodeId> recordAwareMembers = new TreeSet<>();
-
-    /** The members whose release does not answer challenges. It is too old to stay, so there are normally none. */
-    private final SortedSet<NodeId> unansweringMembers = new TreeSet<>();
 
     private final SortedSet<NodeId> evicted = new TreeSet<>();
     private boolean isAwaitingStore = true;
@@ -97,21 +90,9 @@ public final class ClusterRecordUpdater {
         this.lastRequestNanos = nowNanos;
     }
 
-    /** Notes that the release of {@code node} supports the cluster record. */
-    public void noteRecordSupport(NodeId node) {
-        recordAwareMembers.add(node);
-    }
-
-    public SortedSet<NodeId> recordAwareAmong(SortedSet<NodeId> members) {
-        return Split.among(members, recordAwareMembers);
-    }
-
-    /** Adopts the confirmation in a vote. It is negative if the voter's release does not answer challenges. */
-    public void onVote(NodeId from, long renewalNumber, long confirmedNanos) {
-        if (confirmedNanos < 0) {
-            unansweringMembers.add(from);
-        } else if (isEnabled) {
-            unansweringMembers.remove(from);
+    /** Adopts the confirmation in a vote. */
+    public void onVote(long renewalNumber, long confirmedNanos) {
+        if (isEnabled) {
             confirmation.onVote(renewalNumber, confirmedNanos);
         }
     }
@@ -133,18 +114,11 @@ public final class ClusterRecordUpdater {
                         .anyMatch(voter -> census.find(voter).isPresent());
     }
 
-    /** Returns the configured strategy, with the store as its tie breaker if all members support the cluster record. */
-    public Strategy effectiveStrategy(Census census) {
-        return strategy instanceof KeepMajority majority && areAllRecordAware(census.present())
+    /** Returns the configured strategy, with the store as its tie breaker if there is a cluster record. */
+    public Strategy effectiveStrategy() {
+        return strategy instanceof KeepMajority majority && recordedVoters.hasRecord()
                 ? new KeepMajority(majority.role(), KeepMajority.TieBreaker.STORE)
                 : strategy;
-    }
-
-    /** Returns whether there is a record and all of {@code members} are known to count quorums against it. */
-    private boolean areAllRecordAware(Collection<NodeId> members) {
-        Set<NodeId> others = new TreeSet<>(members);
-        others.remove(self);
-        return recordedVoters.hasRecord() && recordAwareMembers.containsAll(others);
     }
 
     /**
@@ -159,9 +133,9 @@ public final class ClusterRecordUpdater {
     public void onOwnRecord(ClusterRecord stored) {
         onReply();
         hasFoundOtherCluster = false;
-        hasFoundChallenge = RecordMarks.isChallenged(stored)
+        hasFoundChallenge = RecordFlags.isChallenged(stored)
                 && stored.revision() >= recordedVoters.record().revision();
-        if (isRequestTimed && !stored.voters().isEmpty() && !RecordMarks.isChallenged(stored)) {
+        if (isRequestTimed && !stored.voters().isEmpty() && !RecordFlags.isChallenged(stored)) {
             confirmation.onConfirmedByStore(lastRequestNanos);
         }
     }
@@ -213,7 +187,8 @@ public final class ClusterRecordUpdater {
      */
     public boolean mayBeginLease(long nowNanos) {
         boolean hasJustFailed = failedRequestNanos != null && nowNanos - failedRequestNanos < MAX_FAILURE_AGE_NANOS;
-        return !isBlockedByOtherCluster() && (!recordedVoters.isAnswering() || isConfirmed(nowNanos) || hasJustFailed);
+        return !isBlockedByOtherCluster()
+                && (recordedVoters.record().voters().isEmpty() || isConfirmed(nowNanos) || hasJustFailed);
     }
 
     /** Returns whether no other cluster can have taken over the record, or true if there is no record. */
@@ -248,14 +223,11 @@ public final class ClusterRecordUpdater {
                 || recordedVoters.pendingWrite().isPresent()) {
             return;
         }
-        SortedSet<NodeId> survivors = Split.without(census.present(), others);
-        boolean mayBreakTies = areAllRecordAware(census.present()) || strategy.holds(census, survivors);
-        Optional<ClusterRecord> next =
-                mayBreakTies ? recordedVoters.computeEvictionRecord(others, agreeingVoters, census) : Optional.empty();
+        Optional<ClusterRecord> next = recordedVoters.computeEvictionRecord(others, agreeingVoters, census);
         // A tie-break leaves downed members counting against the survivors, and repeating it would change nothing.
         boolean isTieBreakUseless =
                 next.isEmpty() || recordedVoters.formerMembers().containsAll(others);
-        if (isTieBreakUseless && areAllRecordAware(survivors)) {
+        if (isTieBreakUseless) {
             SortedSet<NodeId> lost = new TreeSet<>(others);
             lost.addAll(census.down());
             next = recordedVoters.computeSurvivorRecord(
@@ -290,12 +262,10 @@ public final class ClusterRecordUpdater {
         Optional<ClusterRecord> next = recordedVoters.computeNextRecord(census, hasLease);
         ClusterRecord current = recordedVoters.record();
         boolean isVoter = current.voters().contains(self);
-        if (next.isEmpty() && isVoter && recordedVoters.isAnswering() != areAllAnswering(current.voters())) {
-            next = Optional.of(rewrite(current));
-        }
+
         boolean mustAnswer = hasFoundChallenge
                 && isVoter
-                && RecordMarks.isChallenged(current)
+                && RecordFlags.isChallenged(current)
                 && !faults.disables(DowningRule.ANSWER_CHALLENGES);
         if (next.isEmpty()) {
             isRecordStale = false;
@@ -345,13 +315,6 @@ public final class ClusterRecordUpdater {
     }
 
     /**
-     * A voter that has not voted yet counts as answering, or the record of a crashed cluster could never be replaced.
-     */
-    private boolean areAllAnswering(SortedSet<NodeId> voters) {
-        return Collections.disjoint(voters, unansweringMembers);
-    }
-
-    /**
      * Returns how long this node leaves a stale record to the other members. Pekko publishes one gossip update as one
      * event per member, so a node can see itself become up before it sees a member that joined at the same time. The
      * extra lease period lets that event arrive, which keeps the member from being recorded as removed.
@@ -366,7 +329,7 @@ public final class ClusterRecordUpdater {
 
     /** Every write also cancels a challenge. */
     private void requestWrite(long nowNanos, ClusterRecord unmarked, Requests requests) {
-        ClusterRecord next = RecordMarks.reset(unmarked, areAllAnswering(unmarked.voters()));
+        ClusterRecord next = RecordFlags.clear(unmarked);
         markRequestSent(nowNanos);
         recordedVoters.setPendingWrite(next);
         requests.writeRecord(next);
@@ -379,8 +342,7 @@ public final class ClusterRecordUpdater {
     }
 
     public void retainMembers(Collection<NodeId> members) {
-        recordAwareMembers.retainAll(members);
-        unansweringMembers.retainAll(members);
+
         evicted.retainAll(members);
     }
 }

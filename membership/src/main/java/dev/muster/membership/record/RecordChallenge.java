@@ -48,7 +48,7 @@ public final class RecordChallenge {
         if (!isWatching || next.revision() != record.revision() || nowNanos - lastReplyNanos > MAX_REPLY_GAP_NANOS) {
             unchangedSinceNanos = nowNanos;
         }
-        boolean isAnswer = RecordMarks.isChallenged(record) && !RecordMarks.isChallenged(next);
+        boolean isAnswer = RecordFlags.isChallenged(record) && !RecordFlags.isChallenged(next);
         wasAnswered = next.clusterId() == record.clusterId() && (wasAnswered || isAnswer);
         record = next;
         lastReplyNanos = nowNanos;
@@ -65,9 +65,9 @@ public final class RecordChallenge {
      */
     public Optional<ClusterRecord> nextWrite(long nowNanos) {
         boolean isDue = isWatching
-                && !RecordMarks.isChallenged(record)
+                && !RecordFlags.isChallenged(record)
                 && (!wasAnswered || nowNanos - unchangedSinceNanos >= RETRY_DELAY_NANOS);
-        return isDue ? Optional.of(RecordMarks.challenge(record, self)) : Optional.empty();
+        return isDue ? Optional.of(RecordFlags.challenge(record, self)) : Optional.empty();
     }
 
     /** Returns whether the recorded cluster has answered at least once. */
@@ -77,7 +77,7 @@ public final class RecordChallenge {
 
     /** Returns whether the latest record has an unanswered challenge, by this node or by another. */
     public boolean isPending() {
-        return isWatching && RecordMarks.isChallenged(record);
+        return isWatching && RecordFlags.isChallenged(record);
     }
 
     /** Returns whether the latest record may be replaced. */

@@ -40,8 +40,6 @@ public final class RecordedVoters {
     /** The record's list of former members as a set, because the list can be long and is consulted for every vote. */
     private Set<NodeId> formerMembers = Set.of();
 
-    private boolean isAnswering;
-
     /** The view that the record was last found to reflect, which saves computing that at every tick. */
     private @Nullable Census recordedView;
 
@@ -67,17 +65,12 @@ public final class RecordedVoters {
         return other.clusterId() == record.clusterId() && other.revision() < record.revision();
     }
 
-    /** Returns whether the record states that all of its voters answer challenges. */
-    boolean isAnswering() {
-        return isAnswering;
-    }
-
     /**
      * Returns whether a member may hold a lease of which no quorum of {@code next} is aware. That is impossible if only
      * the record's flags change, or if this node remains of two voters, since every lease then needed its grant.
      */
     public boolean mayHideGrants(ClusterRecord next) {
-        SortedSet<NodeId> dropped = new TreeSet<>(RecordMarks.formerMembers(next));
+        SortedSet<NodeId> dropped = new TreeSet<>(next.out());
         dropped.removeAll(formerMembers);
         boolean remainsOfTwo = record.voters().size() == 2
                 && record.voters().contains(self)
@@ -96,8 +89,8 @@ public final class RecordedVoters {
         }
         record = next;
         recordedView = null;
-        isAnswering = RecordMarks.isAnswering(next);
-        formerMembers = new HashSet<>(RecordMarks.formerMembers(next));
+
+        formerMembers = new HashSet<>(next.out());
         potentialVoters.removeAll(formerMembers);
         if (pendingWrite != null && pendingWrite.revision() <= next.revision()) {
             pendingWrite = null;

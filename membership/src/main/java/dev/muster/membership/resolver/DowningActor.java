@@ -424,9 +424,7 @@ final class DowningActor extends AbstractBehavior<DowningActor.Command> implemen
     public void onWriteRecord(DowningOutput.WriteRecord output) {
         ClusterRecord next = output.next();
         long clusterId = next.clusterId() == 0 ? requireRecordStore().clusterId() : next.clusterId();
-        pipeStoreReply(requireRecordStore()
-                .recordClient()
-                .replace(new ClusterRecord(next.revision(), clusterId, next.voters(), next.out())));
+        pipeStoreReply(requireRecordStore().recordClient().replace(next.withClusterId(clusterId)));
     }
 
     private RecordStoreAttached requireRecordStore() {

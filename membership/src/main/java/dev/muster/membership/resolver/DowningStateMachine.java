@@ -161,10 +161,9 @@ public final class DowningStateMachine {
         Picture previous = picture;
         Picture next = standings.picture();
         picture = next;
-        // A starting member may die before its first message shows what its release supports.
-        Standing.STARTING.among(next.census(), next.census().present()).forEach(recordUpdater::noteRecordSupport);
+
         recordedVoters.onViewChanged(next.census());
-        judgement = Judgement.of(next, recordUpdater.effectiveStrategy(picture.census()));
+        judgement = Judgement.of(next, recordUpdater.effectiveStrategy());
         suspected = next.doubted();
         holder.onViewChanged(nowNanos, next.census());
         polls.onViewChanged(next.census(), suspected);
@@ -209,7 +208,9 @@ public final class DowningStateMachine {
             boolean isSender = !isLarge() || recordedVoters.isWriting(storedRecord.revision());
             recordUpdater.onOwnRecord(storedRecord);
             if (applyRecord(nowNanos, storedRecord, outputs) && isSender) {
-                recordUpdater.recordAwareAmong(picture.census().present()).forEach(node -> sendRecord(node, outputs));
+                picture.census().present().stream()
+                        .filter(node -> !node.equals(self))
+                        .forEach(node -> sendRecord(node, outputs));
             }
             holder.updateLease(nowNanos);
         }
@@ -276,7 +277,7 @@ public final class DowningStateMachine {
                     onVote(nowNanos, from, vote);
                 }
             } else if (message instanceof LeaseMessage.RecordUpdate update) {
-                noteRecordSupport(from, update.number());
+
                 applyRecord(nowNanos, update.record(), outputs);
             } else {
                 throw new AssertionError("unhandled " + message);
@@ -424,9 +425,9 @@ public final class DowningStateMachine {
 
     private void onVote(long nowNanos, NodeId from, LeaseMessage.Vote vote) {
         renewals.onVote(from, vote);
-        polls.onVote(from, vote.answersPolls());
-        noteRecordSupport(from, vote.recordRevision());
-        recordUpdater.onVote(from, vote.number(), vote.confirmedNanos());
+        polls.onVote(from);
+
+        recordUpdater.onVote(vote.number(), vote.confirmedNanos());
         claimTracker.onVote(nowNanos, from, vote);
         boolean isBarred = recordedVoters.hasRecord() && grantor.hasAcceptedClaimOn(from);
         boolean isRecordCurrent =
@@ -438,17 +439,8 @@ public final class DowningStateMachine {
         }
     }
 
-    private boolean noteRecordSupport(NodeId node, long reportedRevision) {
-        boolean isSupported = reportedRevision != LeaseMessage.RECORD_UNSUPPORTED;
-        if (isSupported) {
-            recordUpdater.noteRecordSupport(node);
-        }
-        return isSupported;
-    }
-
     private void sendRecordIfNewer(NodeId to, long reportedRevision, List<DowningOutput> outputs) {
-        if (noteRecordSupport(to, reportedRevision)
-                && reportedRevision < recordedVoters.record().revision()) {
+        if (reportedRevision < recordedVoters.record().revision()) {
             sendRecord(to, outputs);
         }
     }
@@ -471,7 +463,7 @@ public final class DowningStateMachine {
             decisions.onRecordChanged();
         }
         renewals.requestImmediateRenewal();
-        judgement = Judgement.of(picture, recordUpdater.effectiveStrategy(picture.census()));
+        judgement = Judgement.of(picture, recordUpdater.effectiveStrategy());
         SortedSet<NodeId> evicted = picture.census().staying();
         evicted.retainAll(next.out());
         if (evicted.remove(self)) {
@@ -710,8 +702,7 @@ public final class DowningStateMachine {
             return;
         }
         List<NodeId> ordered = candidates.orderVictims(nowNanos, victims);
-        decisions.add(new Decision(
-                self, ground, ordered, recordUpdater.effectiveStrategy(picture.census()), judgement, picture));
+        decisions.add(new Decision(self, ground, ordered, recordUpdater.effectiveStrategy(), judgement, picture));
         updateClaims(nowNanos);
         sendRenewal(nowNanos, outputs);
     }
@@ -720,8 +711,8 @@ public final class DowningStateMachine {
     private void downSelf(long nowNanos, Decision.Ground ground, List<NodeId> thisSide, List<DowningOutput> outputs) {
         hasDownedSelf = true;
         holder.dropLease(nowNanos);
-        outputs.add(new DowningOutput.Down(new Decision(
-                self, ground, thisSide, recordUpdater.effectiveStrategy(picture.census()), judgement, picture)));
+        outputs.add(new DowningOutput.Down(
+                new Decision(self, ground, thisSide, recordUpdater.effectiveStrategy(), judgement, picture)));
     }
 
     private void pruneRemovedMembers() {

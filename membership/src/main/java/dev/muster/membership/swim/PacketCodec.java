@@ -6,6 +6,7 @@ import dev.muster.membership.swim.MemberState.SuspectingNodes;
 import dev.muster.membership.swim.MemberTable.SplitMix64;
 import dev.muster.membership.swim.SwimMessage.Packet;
 import dev.muster.membership.swim.SwimMessage.RecipientStatus;
+import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
@@ -18,9 +19,11 @@ import java.util.Optional;
 /**
  * Encodes and decodes SWIM packets.
  *
- * <p>A frame contains the format version, a hash of the cluster name, the sender and its incarnation, the gossip, and
- * the message. Each member state is length-prefixed and the message comes last, so a reader skips any fields that a
- * newer version appends to either. All lengths and counts are validated before memory is allocated.
+ * <p>A frame contains the format version, a hash of the cluster name, the {@link Extensions}, the sender and its
+ * incarnation, the gossip, and the message. All lengths and counts are validated before memory is allocated.
+ *
+ * <p>A member state is merged field by field, which no node can do for a field that it does not know. It therefore grows
+ * through its {@link Metadata}, which gossip carries unchanged.
  *
  * <p>Immutable and thread safe.
  */
@@ -33,8 +36,8 @@ public final class PacketCodec {
     /** The number of buckets into which anti-entropy divides the member table. */
     public static final int BUCKETS = 256;
 
-    private static final int VERSION = 1;
-    private static final int MAX_STATE_BYTES = 1_024;
+    private static final int VERSION = 2;
+
     private static final int MIN_STATE_BYTES = 14;
     /**
      * The highest incarnation that can be decoded. The state machine applies the lower limit
@@ -67,6 +70,7 @@ public final class PacketCodec {
 
     public byte[] encode(Packet packet) {
         FrameWriter frame = new FrameWriter(VERSION).writeFixed64(clusterHash);
+        Extensions.NONE.write(frame);
         frame.writeNode(packet.from());
         frame.writeVarint(packet.incarnation());
         writeStates(frame, packet.gossip());
@@ -84,17 +88,20 @@ public final class PacketCodec {
             throw new MalformedFrameException(
                     "frame must be at most " + MAX_FRAME_BYTES + " bytes, was " + bytes.length);
         }
-        FrameReader frame = new FrameReader(bytes, VERSION);
+        FrameReader frame = FrameReader.ofVersion(bytes, VERSION);
         if (frame.readFixed64() != clusterHash) {
             throw new MalformedFrameException("frame belongs to another cluster");
         }
+        Extensions.read(frame, 0);
         NodeId from = frame.readNode();
         if (from.uid() == NodeId.ANY_RUN) {
             throw new MalformedFrameException("sender must have a nonzero uid");
         }
         long incarnation = frame.readVarintAtMost(MAX_INCARNATION);
         List<MemberState> gossip = readStates(frame);
-        return new Packet(from, incarnation, MessageCodec.read(frame), gossip);
+        SwimMessage message = MessageCodec.read(frame);
+        frame.expectEnd();
+        return new Packet(from, incarnation, message, gossip);
     }
 
     static void writeStates(FrameWriter frame, List<MemberState> states) {
@@ -125,8 +132,7 @@ public final class PacketCodec {
     /** Returns an upper bound of the encoded size of a member state, in bytes. */
     static int maxEncodedSize(MemberState memberState) {
         int hostBytes = maxUtf8Length(memberState.node().host());
-        return 2
-                + varintLength(hostBytes)
+        return varintLength(hostBytes)
                 + hostBytes
                 + 3
                 + 8
@@ -157,33 +163,18 @@ public final class PacketCodec {
     private static void writeState(FrameWriter frame, MemberState memberState) {
         List<Long> suspectingUids = memberState.suspectingNodes().uids();
         int flags = memberState.status().code() << 1 | (memberState.isLeaving() ? 1 : 0);
-        byte[] host = memberState.node().host().getBytes(StandardCharsets.UTF_8);
-        byte[] metadata = memberState.metadata().bytes();
-        frame.writeVarint(varintLength(host.length)
-                + host.length
-                + varintLength(memberState.node().port())
-                + Long.BYTES
-                + varintLength(memberState.startTimeMillis())
-                + varintLength(memberState.incarnation())
-                + 1
-                + 1
-                + suspectingUids.size() * Long.BYTES
-                + varintLength(memberState.metadata().version())
-                + varintLength(metadata.length)
-                + metadata.length);
-        frame.writeBytes(host)
-                .writeVarint(memberState.node().port())
-                .writeFixed64(memberState.node().uid());
+        frame.writeNode(memberState.node());
         frame.writeVarint(memberState.startTimeMillis())
                 .writeVarint(memberState.incarnation())
                 .writeVarint(flags)
                 .writeVarint(suspectingUids.size());
         suspectingUids.forEach(frame::writeFixed64);
-        frame.writeVarint(memberState.metadata().version()).writeBytes(metadata);
+        frame.writeVarint(memberState.metadata().version())
+                .writeBytes(memberState.metadata().bytes());
     }
 
     private static MemberState readState(FrameReader frame) {
-        int end = frame.beginSection(MAX_STATE_BYTES);
+
         NodeId node = frame.readNode();
         long startTimeMillis = frame.readVarintAtMost(Long.MAX_VALUE);
         long incarnation = frame.readVarintAtMost(MAX_INCARNATION);
@@ -201,7 +192,7 @@ public final class PacketCodec {
         }
         long version = frame.readVarintAtMost(Long.MAX_VALUE);
         byte[] metadataBytes = frame.readBytes(Metadata.MAX_BYTES);
-        frame.endSection(end);
+
         Metadata metadata =
                 version == 0 && metadataBytes.length == 0 ? Metadata.EMPTY : new Metadata(version, metadataBytes);
         return new MemberState(

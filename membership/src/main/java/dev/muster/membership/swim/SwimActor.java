@@ -4,6 +4,7 @@ import dev.muster.membership.ContactPoint;
 import dev.muster.membership.MembershipHealth;
 import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
+import dev.muster.membership.legacy.SwimFrameHeader;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.swim.MemberState.Metadata;
 import dev.muster.membership.swim.SwimOutput.Link;
@@ -152,6 +153,9 @@ final class SwimActor extends AbstractBehavior<SwimActor.Command> implements Swi
     }
 
     private Behavior<Command> onFrame(ControlFrame frame) {
+        if (frame.dropReason().isEmpty() && setup.codec().isFromSameCluster(frame.bytes())) {
+            SwimFrameHeader.findSender(frame.bytes()).ifPresent(setup.view().earlierReleaseListener);
+        }
         setup.transport()
                 .decodeOrDrop(frame, setup.codec()::isFromSameCluster, setup.codec()::decode)
                 .ifPresent(packet -> {

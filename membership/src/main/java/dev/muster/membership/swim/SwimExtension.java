@@ -135,6 +135,11 @@ public final class SwimExtension implements Extension {
         return () -> sendToActor(new SwimActor.RemoveListener(registration));
     }
 
+    /** Sets the listener for the senders of frames of an earlier release. It runs on the SWIM actor's thread. */
+    public void setEarlierReleaseListener(Consumer<NodeId> listener) {
+        running.ifPresent(swim -> swim.view().earlierReleaseListener = listener);
+    }
+
     /** Replaces the contact points. Each one is pinged whenever no reachable node is known at its address. */
     public void setContactPoints(Collection<ContactPoint> contacts) {
         sendToActor(new SwimActor.SetContactPoints(List.copyOf(contacts)));

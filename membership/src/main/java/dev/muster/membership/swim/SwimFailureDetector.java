@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>after one heartbeat interval, much as with Pekko's own detector, if SWIM has no state for the node or the local
- *       node is isolated. This covers nodes that run without SWIM during an upgrade.
+ *       node is isolated. This covers nodes that run without SWIM while an application adopts it.
  *   <li>after {@code muster.swim.<profile>.link-failed-after} (15 s in the default profile), if SWIM considers the node
  *       alive or reaches it only through helpers. The node is then alive but the link is broken, and the downing
  *       strategy decides which end to remove.

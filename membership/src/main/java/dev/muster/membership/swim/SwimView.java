@@ -14,6 +14,7 @@ import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /**
  * Publishes SWIM's state to other threads, which can read it without blocking. {@link SwimActor} writes everything
@@ -34,6 +35,7 @@ public final class SwimView {
     private final Set<NodeId> downedNodes = ConcurrentHashMap.newKeySet();
     final ProbeLog probeLog = new ProbeLog();
     volatile double suspicionThreshold;
+    volatile Consumer<NodeId> earlierReleaseListener = node -> {};
     private volatile boolean isIsolated;
     private volatile Runnable changeListener = () -> {};
     private volatile MembershipHealth health = MembershipHealth.UNKNOWN;

@@ -3,11 +3,14 @@ package dev.muster.membership.wire;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Creates and opens frames that start with the cluster name, so that frames from other clusters can be rejected.
- * Immutable.
+ * Creates and opens frames that start with a version, the cluster name and the {@link Extensions}. Immutable.
+ *
+ * <p>Releases up to bd94942b2 accept any version. They take the empty extensions for a sender without a host, and so drop
+ * the frame.
  */
 @Pure
 public final class ClusterFrames {
+    private static final int VERSION = 2;
     private static final int MAX_VERSION = 255;
     private static final int MAX_NAME_BYTES = 255;
 
@@ -26,9 +29,11 @@ public final class ClusterFrames {
         this.clusterName = clusterName;
     }
 
-    /** Returns a writer for a frame of {@code version} (1 to 255), with the cluster name already written. */
-    public FrameWriter newWriter(int version) {
-        return new FrameWriter(version).writeString(clusterName);
+    /** Returns a writer with the header already written. */
+    public FrameWriter newWriter() {
+        FrameWriter frame = new FrameWriter(VERSION).writeString(clusterName);
+        Extensions.NONE.write(frame);
+        return frame;
     }
 
     /** Returns whether the frame starts with this cluster's name. The rest of the frame is not validated. */
@@ -43,15 +48,16 @@ public final class ClusterFrames {
     }
 
     /**
-     * Returns a reader that is positioned after the cluster name.
+     * Returns a reader that is positioned after the header.
      *
-     * @throws MalformedFrameException if the header is invalid or names another cluster
+     * @throws MalformedFrameException if the header is invalid, names another cluster or requires an extension
      */
     public FrameReader newReader(byte[] bytes) {
-        FrameReader frame = new FrameReader(bytes, MAX_VERSION);
+        FrameReader frame = FrameReader.ofVersion(bytes, VERSION);
         if (!frame.readString(MAX_NAME_BYTES).equals(clusterName)) {
             throw new MalformedFrameException("frame belongs to another cluster");
         }
+        Extensions.read(frame, 0);
         return frame;
     }
 }

@@ -40,6 +40,15 @@ public final class FrameReader {
         this.version = 0;
     }
 
+    /** Opens a frame that must have exactly this version, as all frames between nodes do. */
+    public static FrameReader ofVersion(byte[] frame, int version) {
+        int actual = frame.length == 0 ? 0 : frame[0] & 0xFF;
+        if (actual != version) {
+            throw new MalformedFrameException("version must be " + version + ", was " + actual);
+        }
+        return new FrameReader(frame, version);
+    }
+
     /** Opens the content of an {@link Extension}, which has no version byte. */
     static FrameReader withoutVersion(byte[] content) {
         return new FrameReader(content);

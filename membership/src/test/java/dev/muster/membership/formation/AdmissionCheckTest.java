@@ -38,7 +38,7 @@ class AdmissionCheckTest {
     @Test
     void a_node_joins_only_after_every_live_member_has_replied() {
         NodeId other = new NodeId("c", 1, 4);
-        seeMembers(true, MEMBER, other);
+        seeMembers(MEMBER, other);
         members.remove(PREDECESSOR);
 
         assertThat(askMember(true)).isFalse();
@@ -52,7 +52,7 @@ class AdmissionCheckTest {
         NodeId[] many = IntStream.range(0, 40)
                 .mapToObj(index -> new NodeId("m", 1 + index, 1))
                 .toArray(NodeId[]::new);
-        seeMembers(true, many);
+        seeMembers(many);
 
         joiner.checkOrAsk(0, CLUSTER, outputs);
         joiner.checkOrAsk(0, CLUSTER, outputs);
@@ -73,7 +73,7 @@ class AdmissionCheckTest {
         FormationMessage.AddressReply reply = new FormationMessage.AddressReply(CLUSTER, JOINER, 1, 1);
         for (AdvertisedState.LeaseStatus lease :
                 List.of(AdvertisedState.LeaseStatus.VALID, AdvertisedState.LeaseStatus.NONE)) {
-            AdvertisedState state = new AdvertisedState(AdvertisedState.Kind.MEMBER, CLUSTER, lease, true, 0, false);
+            AdvertisedState state = new AdvertisedState(AdvertisedState.Kind.MEMBER, CLUSTER, lease, 0, false);
             view.updatePeers(0, new TreeMap<>(Map.of(MEMBER, state)));
 
             joiner.onReply(1 + MAX_ROUND_TRIP, MEMBER, reply, outputs);
@@ -85,7 +85,7 @@ class AdmissionCheckTest {
     @Test
     void a_reply_that_an_outage_has_held_back_does_not_count() {
         joiner.onReply(1 + MAX_ROUND_TRIP, MEMBER, new FormationMessage.AddressReply(CLUSTER, JOINER, 1, 1), outputs);
-        seeMember(true);
+        seeMembers(MEMBER);
 
         assertThat(joiner.checkOrAsk(0, CLUSTER, outputs)).isFalse();
     }
@@ -93,7 +93,7 @@ class AdmissionCheckTest {
     @Test
     void a_node_that_had_to_wait_asks_again_whether_its_address_is_free() {
         NodeId other = new NodeId("c", 1, 4);
-        seeMembers(true, MEMBER, other);
+        seeMembers(MEMBER, other);
         members.remove(PREDECESSOR);
         assertThat(askMember(true)).isFalse();
 
@@ -105,7 +105,7 @@ class AdmissionCheckTest {
 
     @Test
     void a_node_waits_for_a_live_member_that_it_has_not_heard_of() {
-        seeMember(true);
+        seeMembers(MEMBER);
 
         joiner.onReply(0, MEMBER, new FormationMessage.AddressReply(CLUSTER, JOINER, 2, 0), outputs);
 
@@ -116,14 +116,14 @@ class AdmissionCheckTest {
     @Test
     void a_member_without_enforced_leases_leaves_the_predecessor_to_pekko() {
         member = new AdmissionCheck(context(MEMBER, false), new FormationView(MEMBER, 0));
-        seeMember(true);
+        seeMembers(MEMBER);
 
         assertThat(askMember(true)).isTrue();
     }
 
     @Test
     void a_node_joins_only_after_its_predecessor_was_downed() {
-        seeMember(true);
+        seeMembers(MEMBER);
         assertThat(askMember(true)).isFalse();
 
         members.remove(PREDECESSOR);
@@ -132,16 +132,8 @@ class AdmissionCheckTest {
     }
 
     @Test
-    void members_of_an_earlier_release_are_not_asked() {
-        seeMember(false);
-
-        assertThat(joiner.checkOrAsk(0, CLUSTER, outputs)).isTrue();
-        assertThat(outputs).isEmpty();
-    }
-
-    @Test
     void the_joiner_sends_its_proof_to_the_members() {
-        seeMember(true);
+        seeMembers(MEMBER);
         askMember(true);
 
         joiner.onPredecessorExited(0, PREDECESSOR);
@@ -155,7 +147,7 @@ class AdmissionCheckTest {
 
     @Test
     void a_proof_admits_the_joiner_only_to_a_cluster_without_a_store() {
-        seeMember(true);
+        seeMembers(MEMBER);
         assertThat(askMember(false)).isFalse();
 
         member.onExitProof(PREDECESSOR, members, outputs);
@@ -179,14 +171,9 @@ class AdmissionCheckTest {
                         new FormationOutput.CheckPredecessor(PREDECESSOR));
     }
 
-    private void seeMember(boolean checksAddresses) {
-        seeMembers(checksAddresses, MEMBER);
-    }
+    private void seeMembers(NodeId... nodes) {
+        byte[] state = AdvertisedState.member(CLUSTER).toBytes();
 
-    private void seeMembers(boolean checksAddresses, NodeId... nodes) {
-        byte[] state = AdvertisedState.member(CLUSTER)
-                .withChecksAddresses(checksAddresses)
-                .toBytes();
         SortedMap<NodeId, AdvertisedState> peers = new TreeMap<>();
         List.of(nodes)
                 .forEach(node -> peers.put(node, AdvertisedState.parse(state).orElseThrow()));

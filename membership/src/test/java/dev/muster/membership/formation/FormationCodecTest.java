@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.formation.FormationCodec.Packet;
+import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.membership.wire.NewerFrames;
+import dev.muster.membership.wire.UnknownExtensionException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -15,6 +18,7 @@ import org.junit.jupiter.api.Test;
 class FormationCodecTest {
     private static final NodeId FROM = new NodeId("größe.example", 65_535, -1);
     private static final FormationCodec CODEC = new FormationCodec("shop");
+    private static final int EXTENSIONS_OFFSET = 2 + "shop".length();
 
     @Test
     void every_message_survives_a_round_trip() {
@@ -29,14 +33,34 @@ class FormationCodecTest {
     }
 
     @Test
-    void fields_of_a_later_version_are_skipped() {
+    void an_unknown_extension_is_skipped_unless_it_is_required() {
         for (FormationMessage message : messages()) {
             byte[] frame = CODEC.encode(new Packet(FROM, message));
-            byte[] later = Arrays.copyOf(frame, frame.length + 5);
-            later[0] = 2;
 
-            assertThat(CODEC.decode(later).message()).isEqualTo(message);
+            assertThat(CODEC.decode(NewerFrames.withOptional(frame, EXTENSIONS_OFFSET))
+                            .message())
+                    .isEqualTo(message);
+            assertThatThrownBy(() -> CODEC.decode(NewerFrames.withRequired(frame, EXTENSIONS_OFFSET)))
+                    .isInstanceOf(UnknownExtensionException.class);
         }
+    }
+
+    @Test
+    void a_frame_of_an_earlier_release_is_rejected() {
+        byte[] frame = CODEC.encode(new Packet(FROM, messages().get(0)));
+        frame[0] = 1;
+
+        assertThatThrownBy(() -> CODEC.decode(frame)).hasMessage("version must be 2, was 1");
+    }
+
+    /** Those releases accept any version, and expect the sender after the cluster name. */
+    @Test
+    void an_earlier_release_finds_no_sender() {
+        FrameReader earlier =
+                new FrameReader(CODEC.encode(new Packet(FROM, messages().get(0))), 255);
+        earlier.readString(255);
+
+        assertThatThrownBy(earlier::readNode).isInstanceOf(MalformedFrameException.class);
     }
 
     @Test
@@ -79,48 +103,27 @@ class FormationCodecTest {
                     kind, kind.hasCluster() ? Long.MIN_VALUE + 3 : 0, AdvertisedState.LeaseStatus.UNKNOWN);
             byte[] bytes = advertisedState.toBytes();
 
-            assertThat(bytes).hasSize(AdvertisedState.MIN_BYTES);
             assertThat(AdvertisedState.parse(bytes)).hasValue(advertisedState);
-            assertThat(AdvertisedState.parse(Arrays.copyOf(bytes, 20))).hasValue(advertisedState);
+            assertThat(AdvertisedState.parse(NewerFrames.withOptional(bytes, bytes.length - 1)))
+                    .hasValue(advertisedState);
+            assertThat(AdvertisedState.parse(NewerFrames.withRequired(bytes, bytes.length - 1)))
+                    .isEmpty();
             assertThat(AdvertisedState.parse(Arrays.copyOf(bytes, 8))).isEmpty();
         }
         assertThat(AdvertisedState.parse(new byte[0])).isEmpty();
         assertThat(AdvertisedState.parse(new byte[9])).isEmpty();
-        byte[] memberOfNothing = new byte[9];
-        memberOfNothing[0] = AdvertisedState.member(1).toBytes()[0];
+        byte[] memberOfNothing = AdvertisedState.member(1).toBytes();
+        Arrays.fill(memberOfNothing, 2, 2 + Long.BYTES, (byte) 0);
         assertThat(AdvertisedState.parse(memberOfNothing)).isEmpty();
     }
 
     @Test
-    void the_lease_byte_follows_the_bytes_that_earlier_versions_read() {
+    void the_lease_and_the_store_of_a_member_survive_a_round_trip() {
         for (AdvertisedState.LeaseStatus lease : AdvertisedState.LeaseStatus.values()) {
-            AdvertisedState advertisedState = AdvertisedState.member(3, lease);
-            byte[] bytes = advertisedState.toBytes();
+            AdvertisedState advertisedState = AdvertisedState.member(3, lease).withStore(Long.MIN_VALUE, true);
 
-            assertThat(AdvertisedState.parse(bytes)).hasValue(advertisedState);
-            assertThat(Arrays.copyOf(bytes, AdvertisedState.MIN_BYTES))
-                    .isEqualTo(AdvertisedState.member(3).toBytes());
+            assertThat(AdvertisedState.parse(advertisedState.toBytes())).hasValue(advertisedState);
         }
-    }
-
-    @Test
-    void the_store_follows_the_bytes_that_earlier_versions_read() {
-        AdvertisedState earlier =
-                AdvertisedState.member(3, AdvertisedState.LeaseStatus.VALID).withChecksAddresses(true);
-        AdvertisedState advertisedState = earlier.withStore(Long.MIN_VALUE, true);
-
-        assertThat(AdvertisedState.parse(advertisedState.toBytes())).hasValue(advertisedState);
-        assertThat(advertisedState.toBytes()).startsWith(earlier.toBytes());
-    }
-
-    @Test
-    void an_address_reply_of_an_earlier_version_has_no_member_count() {
-        NodeId node = new NodeId("a", 1, 2);
-        byte[] bytes = CODEC.encode(new FormationCodec.Packet(node, new FormationMessage.AddressReply(3, node, 5, 0)));
-
-        assertThat(CODEC.decode(Arrays.copyOf(bytes, bytes.length - 1 - Long.BYTES))
-                        .message())
-                .isEqualTo(new FormationMessage.AddressReply(3, node, 0, 0));
     }
 
     private static List<FormationMessage> messages() {

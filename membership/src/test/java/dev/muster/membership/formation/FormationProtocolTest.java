@@ -37,6 +37,7 @@ class FormationProtocolTest {
 
     private final List<FormationOutput> outputs = new ArrayList<>();
     private Duration listeningPeriod = Duration.ZERO;
+    private NodeId self;
     private FormationProtocol node = started(A, new ContactSource.Dns("nodes", 1), 2);
     private long millis;
 
@@ -126,12 +127,12 @@ class FormationProtocolTest {
         receive(B, new FormationMessage.Vote(attempt, FormationMessage.Maturity.MATURE));
         assertThat(kinds()).contains("Form", "Send Invite", "Advertise FORMING");
         members(1);
-        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.forming(attempt)));
+        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.forming(attempt));
 
         members(2);
 
         assertThat(kinds()).contains("Send Confirm", "Advertise MEMBER");
-        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.member(attempt)));
+        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.member(attempt));
     }
 
     @Test
@@ -282,7 +283,7 @@ class FormationProtocolTest {
 
         members(3);
 
-        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.member(99)));
+        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.member(99));
     }
 
     @Test
@@ -300,12 +301,12 @@ class FormationProtocolTest {
     void joins_the_oldest_cluster_that_may_hold_a_lease() {
         NodeId d = new NodeId("d", 1, 44);
         AdvertisedState idle = AdvertisedState.member(4, AdvertisedState.LeaseStatus.NONE);
-        node.onPeersChanged(now(), standings(B, AdvertisedState.member(5), C, AdvertisedState.member(-1), d, idle));
+        peers(B, AdvertisedState.member(5), C, AdvertisedState.member(-1), d, idle);
         assertThat(node.statusText())
                 .contains("is joining cluster 5 through b:1")
                 .contains("another cluster exists: 4 with 1 visible members, ffffffffffffffff with 1 visible members");
 
-        outputs.addAll(node.onPeersChanged(now(), standings(d, idle)));
+        collect(node.onPeersChanged(now(), standings(d, idle)));
 
         assertThat(outputs).contains(new FormationOutput.Join(4, List.of(d)));
     }
@@ -345,7 +346,7 @@ class FormationProtocolTest {
         }
 
         assertThat(kinds()).doesNotContain("Dissolve");
-        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.member(9)));
+        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.member(9));
     }
 
     @Test
@@ -359,7 +360,7 @@ class FormationProtocolTest {
                 .contains("CheckCluster")
                 .doesNotContain("Dissolve");
         node.onClusterJoinable(8);
-        outputs.addAll(node.tick(now()));
+        collect(node.tick(now()));
 
         assertThat(kinds()).contains("Dissolve");
         assertThat(node.statusText()).contains("found the older cluster 8", "muster.seeds");
@@ -401,17 +402,15 @@ class FormationProtocolTest {
         members(2);
         outputs.clear();
 
-        outputs.addAll(node.onLeaseStatus(now(), false));
-        outputs.addAll(node.onLeaseStatus(now(), true));
-        outputs.addAll(node.onLeaseStatus(now(), false));
+        collect(node.onLeaseStatus(now(), false));
+        collect(node.onLeaseStatus(now(), true));
+        collect(node.onLeaseStatus(now(), false));
 
         assertThat(outputs)
                 .containsExactly(
-                        new FormationOutput.Advertise(own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE))),
-                        new FormationOutput.Advertise(
-                                own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.VALID))),
-                        new FormationOutput.Advertise(
-                                own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE))));
+                        new FormationOutput.Advertise(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE)),
+                        new FormationOutput.Advertise(AdvertisedState.member(9, AdvertisedState.LeaseStatus.VALID)),
+                        new FormationOutput.Advertise(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE)));
     }
 
     @Test
@@ -421,17 +420,17 @@ class FormationProtocolTest {
                 .flatMap(index -> Stream.of(new NodeId("b", 1 + index, 1), AdvertisedState.member(9)))
                 .toArray());
         members(9);
-        outputs.addAll(node.onLeaseStatus(now(), true));
+        collect(node.onLeaseStatus(now(), true));
         outputs.clear();
 
         advance(4_000);
-        outputs.addAll(node.onLeaseStatus(now(), false));
+        collect(node.onLeaseStatus(now(), false));
         assertThat(outputs).isEmpty();
 
         advance(1_000);
         assertThat(node.onLeaseStatus(now(), false))
-                .containsExactly(new FormationOutput.Advertise(
-                        own(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE))));
+                .containsExactly(
+                        new FormationOutput.Advertise(AdvertisedState.member(9, AdvertisedState.LeaseStatus.NONE)));
     }
 
     @Test
@@ -445,7 +444,7 @@ class FormationProtocolTest {
         receive(B, new FormationMessage.Invite(7));
 
         assertThat(outputs).contains(new FormationOutput.Join(7, List.of(B)));
-        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.forming(7)));
+        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.forming(7));
     }
 
     @Test
@@ -484,11 +483,11 @@ class FormationProtocolTest {
         receive(B, new FormationMessage.Invite(7));
         members(2);
         receive(C, new FormationMessage.Confirm(7));
-        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.forming(7)));
+        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.forming(7));
 
         peers(C, AdvertisedState.member(7));
 
-        assertThat(node.advertisedState()).isEqualTo(own(AdvertisedState.member(7)));
+        assertThat(node.advertisedState()).isEqualTo(AdvertisedState.member(7));
     }
 
     @Test
@@ -496,7 +495,7 @@ class FormationProtocolTest {
         peers(B, AdvertisedState.member(99));
         members(2);
 
-        outputs.addAll(node.onRemoved(now()));
+        collect(node.onRemoved(now()));
 
         assertThat(node.advertisedState().kind()).isEqualTo(AdvertisedState.Kind.OUT);
         assertThat(node.statusText()).isEqualTo("was removed from its cluster and must be restarted");
@@ -511,7 +510,7 @@ class FormationProtocolTest {
         members(2);
 
         node.onLeaving();
-        outputs.addAll(node.onRemoved(now()));
+        collect(node.onRemoved(now()));
 
         assertThat(node.statusText()).isEqualTo("has left its cluster");
     }
@@ -540,6 +539,23 @@ class FormationProtocolTest {
     @SuppressWarnings("unchecked")
     private static Class<? extends FormationMessage>[] cast(Class<?>[] permitted) {
         return (Class<? extends FormationMessage>[]) permitted;
+    }
+
+    @Test
+    void without_a_store_no_cluster_forms_while_a_node_of_an_earlier_release_is_polling() {
+        listeningPeriod = Duration.ofSeconds(2);
+        node = started(A, new ContactSource.Listed(contacts(A)), 1);
+        discovered(A);
+
+        for (int second = 0; second < 30; second++) {
+            collect(node.onEarlierReleaseHeard(now(), B));
+            advance(1_000);
+        }
+
+        assertThat(kinds()).doesNotContain("Form");
+        assertThat(node.statusText()).contains(B.address(), "full stop");
+        advance(4_000);
+        assertThat(kinds()).contains("Form");
     }
 
     /** Advances until A requests votes from B and C, and returns the attempt ID. */
@@ -571,14 +587,25 @@ class FormationProtocolTest {
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(1));
         outputs.clear();
+        this.self = self;
         return new FormationProtocol(
                 new FormationContext(self, START, 1_000, settings, listeningPeriod, null, 0, true, PlantedFaults.NONE),
                 new SplittableRandom(1));
     }
 
-    /** The node under test takes part in the admission check, while its peers admit it without one. */
-    private static AdvertisedState own(AdvertisedState state) {
-        return state.withChecksAddresses(true);
+    /** Collects the outputs, except for the queries of the admission check, which every member answers at once. */
+    private void collect(List<FormationOutput> next) {
+        List<FormationOutput.Send> queries = new ArrayList<>();
+        for (FormationOutput output : next) {
+            if (output instanceof FormationOutput.Send send
+                    && send.message() instanceof FormationMessage.AddressQuery) {
+                queries.add(send);
+            } else {
+                outputs.add(output);
+            }
+        }
+        queries.forEach(query -> receive(
+                query.to(), new FormationMessage.AddressReply(query.message().attemptId(), self, 1, now())));
     }
 
     private long now() {
@@ -586,15 +613,15 @@ class FormationProtocolTest {
     }
 
     private void discovered(NodeId... nodes) {
-        outputs.addAll(node.onContactsDiscovered(now(), contacts(nodes)));
+        collect(node.onContactsDiscovered(now(), contacts(nodes)));
     }
 
     private void peers(Object... nodesAndStandings) {
-        outputs.addAll(node.onPeersChanged(now(), standings(nodesAndStandings)));
+        collect(node.onPeersChanged(now(), standings(nodesAndStandings)));
     }
 
     private void receive(NodeId from, FormationMessage message) {
-        outputs.addAll(node.receive(now(), from, message));
+        collect(node.receive(now(), from, message));
     }
 
     private void members(int count) {
@@ -602,7 +629,7 @@ class FormationProtocolTest {
         for (int index = 0; index < count; index++) {
             present.add(new NodeId("member" + index, 1, 1));
         }
-        outputs.addAll(node.onMembersChanged(now(), present));
+        collect(node.onMembersChanged(now(), present));
     }
 
     /** Advances the clock, ticking once per second and then once per millisecond for the last ten seconds. */
@@ -611,7 +638,7 @@ class FormationProtocolTest {
             long step = left > 10_000 ? 1_000 : 1;
             millis += step;
             left -= step;
-            outputs.addAll(node.tick(now()));
+            collect(node.tick(now()));
         }
     }
 

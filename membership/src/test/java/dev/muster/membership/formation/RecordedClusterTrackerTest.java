@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.RecordFlags;
 import dev.muster.membership.record.VoterEvidence;
 import dev.muster.membership.rules.PlantedFaults;
 import java.time.Duration;
@@ -166,7 +166,7 @@ class RecordedClusterTrackerTest {
         store(false, B, C);
 
         assertThat(becomesReplaceableWithin(120)).isFalse();
-        assertThat(RecordMarks.isChallenged(stored)).isFalse();
+        assertThat(RecordFlags.isChallenged(stored)).isFalse();
     }
 
     @Test
@@ -181,17 +181,27 @@ class RecordedClusterTrackerTest {
     }
 
     @Test
-    void a_restarted_node_of_an_earlier_release_does_not_count_as_life_of_its_former_cluster() {
-        store(false, EARLIER_A, new NodeId("b", 1, 9));
-        evidence = new VoterEvidence(new TreeSet<>(), new TreeSet<>(), true, false);
+    void a_living_cluster_of_an_earlier_release_is_never_replaced_and_the_status_names_the_full_stop() {
+        stored = RecordFlags.ofEarlierRelease(stored.next(7, new TreeSet<>(List.of(B)), List.of()), true);
+        isClusterAlive = true;
 
-        view.updatePeers(0, new TreeMap<>(Map.of(B, AdvertisedState.withoutCluster(AdvertisedState.Kind.UNFORMED))));
+        assertThat(becomesReplaceableWithin(120)).isFalse();
+        assertThat(tracker.findBlockingReason(nowNanos)).contains("earlier release of Muster at [b:1]", "full stop");
+    }
+
+    @Test
+    void the_record_of_an_earlier_release_keeps_its_form_until_it_is_replaced() {
+        stored = RecordFlags.ofEarlierRelease(stored.next(7, new TreeSet<>(List.of(B)), List.of()), true);
 
         assertThat(becomesReplaceableWithin(17)).isTrue();
+
+        assertThat(RecordFlags.isOfEarlierRelease(stored)).isTrue();
+        assertThat(replaced(stored, A).extensions().all()).isEmpty();
     }
 
     private void store(boolean isAnswering, NodeId... voters) {
-        stored = RecordMarks.reset(stored.next(7, new TreeSet<>(List.of(voters)), List.of()), isAnswering);
+        ClusterRecord next = stored.next(7, new TreeSet<>(List.of(voters)), List.of());
+        stored = isAnswering ? next : RecordFlags.ofEarlierRelease(next, false);
     }
 
     /** Reads the record once per second, and performs the challenges and the answers. */
@@ -203,8 +213,8 @@ class RecordedClusterTrackerTest {
             if (tracker.isReplaceable(nowNanos)) {
                 return true;
             }
-            if (isClusterAlive && RecordMarks.isChallenged(stored)) {
-                store(true, stored.voters().toArray(NodeId[]::new));
+            if (isClusterAlive && RecordFlags.isChallenged(stored)) {
+                stored = RecordFlags.withoutChallenge(stored.next(7, stored.voters(), stored.out()));
             }
             List<FormationOutput> outputs = new ArrayList<>();
             tracker.challengeIfDue(nowNanos, outputs);

@@ -39,11 +39,11 @@ class StrangersTest {
     }
 
     @Test
-    void a_node_turns_to_its_own_cluster_once_the_handshake_reveals_an_earlier_release_as_a_stranger() {
+    void a_node_turns_to_its_own_cluster_once_the_handshake_reveals_a_stranger() {
         startWithStore();
         see(Map.of(OTHER, AdvertisedState.member(5), MEMBER, recorded(9, STORE)));
 
-        outputs.addAll(node.onStrangersFound(nowNanos, List.of(OTHER)));
+        collect(node.onStrangersFound(nowNanos, List.of(OTHER)));
 
         assertThat(joinedClusters()).endsWith(9L);
     }
@@ -100,18 +100,30 @@ class StrangersTest {
 
     private void joinThrough(AdvertisedState member) {
         see(Map.of(MEMBER, member));
-        outputs.addAll(node.onMembersChanged(nowNanos, List.of(SELF, MEMBER)));
+        collect(node.onMembersChanged(nowNanos, List.of(SELF, MEMBER)));
         assertThat(node.advertisedState().isMember()).isTrue();
     }
 
     private void see(Map<NodeId, AdvertisedState> peers) {
-        outputs.addAll(node.onPeersChanged(nowNanos, new TreeMap<>(peers)));
+        collect(node.onPeersChanged(nowNanos, new TreeMap<>(peers)));
+    }
+
+    /** Collects the outputs, and has the members answer the admission check. */
+    private void collect(List<FormationOutput> next) {
+        outputs.addAll(next);
+        for (FormationOutput output : next) {
+            if (output instanceof FormationOutput.Send send
+                    && send.message() instanceof FormationMessage.AddressQuery query) {
+                collect(node.receive(
+                        nowNanos, send.to(), new FormationMessage.AddressReply(query.attemptId(), SELF, 1, nowNanos)));
+            }
+        }
     }
 
     private void seeForLong(Map<NodeId, AdvertisedState> peers) {
         see(peers);
         nowNanos += Duration.ofMinutes(1).toNanos();
-        outputs.addAll(node.tick(nowNanos));
+        collect(node.tick(nowNanos));
     }
 
     private List<Long> joinedClusters() {

@@ -8,21 +8,29 @@ import dev.muster.membership.downing.Standing;
 import dev.muster.membership.nodelease.LeaseCodec.Packet;
 import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
+import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordConfirmation;
-import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.ClusterFrames;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.membership.wire.NewerFrames;
+import dev.muster.membership.wire.UnknownExtensionException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class LeaseCodecTest {
     private static final NodeId FROM = new NodeId("größe.example", 65_535, -1);
     private static final NodeId OTHER = new NodeId("a", 1, 7);
     private static final LeaseCodec CODEC = new LeaseCodec("shop");
+    private static final int EXTENSIONS_OFFSET = 2 + "shop".length();
 
     @Test
     void every_message_round_trips() {
@@ -44,23 +52,34 @@ class LeaseCodecTest {
     }
 
     @Test
-    void fields_of_a_later_version_are_skipped() {
-        for (LeaseMessage sample : messages()) {
-            LeaseMessage message = sample instanceof LeaseMessage.Vote vote
-                    ? LeaseMessages.vote(
-                            vote.number(),
-                            vote.grant(),
-                            vote.remainingLeases(),
-                            vote.recordRevision(),
-                            vote.outlived(),
-                            RecordConfirmation.VALIDITY_NANOS)
-                    : sample;
+    void an_unknown_extension_is_skipped_unless_it_is_required() {
+        for (LeaseMessage message : messages()) {
             byte[] frame = CODEC.encode(new Packet(FROM, message));
-            byte[] later = Arrays.copyOf(frame, frame.length + 5);
-            later[0] = 2;
 
-            assertThat(CODEC.decode(later).message()).isEqualTo(message);
+            assertThat(CODEC.decode(NewerFrames.withOptional(frame, EXTENSIONS_OFFSET))
+                            .message())
+                    .isEqualTo(message);
+            assertThatThrownBy(() -> CODEC.decode(NewerFrames.withRequired(frame, EXTENSIONS_OFFSET)))
+                    .isInstanceOf(UnknownExtensionException.class);
         }
+    }
+
+    @Test
+    void a_frame_of_an_earlier_release_is_rejected() {
+        byte[] frame = CODEC.encode(new Packet(FROM, messages().get(0)));
+        frame[0] = 1;
+
+        assertThatThrownBy(() -> CODEC.decode(frame)).hasMessage("version must be 2, was 1");
+    }
+
+    /** Those releases accept any version, and expect the sender after the cluster name. */
+    @Test
+    void an_earlier_release_finds_no_sender() {
+        FrameReader earlier =
+                new FrameReader(CODEC.encode(new Packet(FROM, messages().get(0))), 255);
+        earlier.readString(255);
+
+        assertThatThrownBy(earlier::readNode).isInstanceOf(MalformedFrameException.class);
     }
 
     @Test
@@ -75,8 +94,8 @@ class LeaseCodecTest {
 
     @Test
     void a_count_larger_than_the_frame_is_rejected_before_allocation() {
-        byte[] frame = new FrameWriter(1)
-                .writeString("shop")
+        byte[] frame = new ClusterFrames("shop")
+                .newWriter()
                 .writeNode(FROM)
                 .writeVarint(1)
                 .writeVarint(1)
@@ -117,8 +136,7 @@ class LeaseCodecTest {
                 LeaseMessages.renew(1, List.of()),
                 LeaseMessages.renew(Long.MAX_VALUE, claims),
                 new LeaseMessage.Renew(2, List.of(), 4, Standing.STARTED),
-                new LeaseMessage.Vote(
-                        2, LeaseMessage.Grant.GRANTED, List.of(), 4, List.of(), 0, Standing.STARTING, true),
+                new LeaseMessage.Vote(2, LeaseMessage.Grant.GRANTED, List.of(), 4, List.of(), 0, Standing.STARTING),
                 new LeaseMessage.Poll(7, 5, List.of(), BitSet.valueOf(new long[] {5}), 4, null),
                 new LeaseMessage.Poll(
                         7,
@@ -127,6 +145,12 @@ class LeaseCodecTest {
                         new BitSet(),
                         4,
                         new LeaseMessage.Certificate(3, BitSet.valueOf(new long[] {-1, 1}), 4, 9)),
+                new LeaseMessage.RecordUpdate(new ClusterRecord(
+                        3,
+                        7,
+                        new TreeSet<>(List.of(FROM)),
+                        List.of(OTHER),
+                        Extensions.of(Extension.optional(99, out -> out.writeString("new"))))),
                 new LeaseMessage.Ballot(3, true, 7, 5, List.of(OTHER), 4, 9),
                 LeaseMessages.vote(1, LeaseMessage.Grant.DENIED, List.of()),
                 LeaseMessages.vote(
@@ -135,7 +159,7 @@ class LeaseCodecTest {
                         List.of(),
                         4,
                         List.of(OTHER, FROM),
-                        LeaseMessage.CHALLENGES_UNSUPPORTED),
+                        RecordConfirmation.VALIDITY_NANOS),
                 LeaseMessages.vote(
                         2,
                         LeaseMessage.Grant.GRANTED,

@@ -7,7 +7,7 @@ import dev.muster.membership.nodelease.LeaseMessage.Grant;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import java.util.List;
 
-/** Creates the messages of a voter. Unless stated, it has no record, has outlived no member and ignores challenges. */
+/** Creates the messages of a voter. Unless stated, it has no record, has outlived no member and has no confirmation. */
 public final class LeaseMessages {
     private LeaseMessages() {}
 
@@ -24,7 +24,7 @@ public final class LeaseMessages {
     }
 
     public static LeaseMessage.Vote vote(long number, Grant grant, List<RemainingLease> leases, long revision) {
-        return vote(number, grant, leases, revision, List.of(), LeaseMessage.CHALLENGES_UNSUPPORTED);
+        return vote(number, grant, leases, revision, List.of(), 0);
     }
 
     public static LeaseMessage.Vote vote(
@@ -34,6 +34,6 @@ public final class LeaseMessages {
             long revision,
             List<NodeId> outlived,
             long confirmed) {
-        return new LeaseMessage.Vote(number, grant, leases, revision, outlived, confirmed, Standing.VOTER, false);
+        return new LeaseMessage.Vote(number, grant, leases, revision, outlived, confirmed, Standing.VOTER);
     }
 }

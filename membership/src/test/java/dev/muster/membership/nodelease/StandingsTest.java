@@ -76,7 +76,7 @@ class StandingsTest {
     }
 
     @Test
-    void all_members_keep_counting_after_one_of_an_earlier_release_was_seen() {
+    void all_members_keep_counting_after_one_without_the_starting_role_was_seen() {
         standings.onViewChanged(view(Voter.of(A, Phase.UP, 1), up(B, 2), up(C, 3)));
 
         standings.onViewChanged(view(up(B, 2), up(C, 3)));

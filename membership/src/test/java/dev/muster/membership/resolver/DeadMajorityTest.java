@@ -15,7 +15,6 @@ import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.nodelease.LeaseMessages;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.membership.record.RecordMarks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -30,7 +29,7 @@ class DeadMajorityTest {
     void the_last_of_three_evicts_the_others() {
         start("{A, B, C}", A, B, C);
 
-        assertThat(writes(kill(B, C))).containsExactly(RecordMarks.reset(record(2, List.of(A), List.of(B, C)), true));
+        assertThat(writes(kill(B, C))).containsExactly(record(2, List.of(A), List.of(B, C)));
     }
 
     @Test
@@ -53,7 +52,7 @@ class DeadMajorityTest {
     }
 
     @Test
-    void a_survivor_whose_release_reports_no_outlived_members_prevents_the_eviction() {
+    void a_survivor_that_reports_no_outlived_members_prevents_the_eviction() {
         start("{A, B, C, D, E}", A, B, C, D, E);
 
         assertThat(writes(kill(C, D, E))).isEmpty();
@@ -70,7 +69,7 @@ class DeadMajorityTest {
                 dead.stream().map(member -> new RemainingLease(member, 0)).toList(),
                 1,
                 dead,
-                LeaseMessage.CHALLENGES_UNSUPPORTED);
+                0);
 
         List<DowningOutput> outputs = node.downing.receive(DowningHarness.at(millis), B, vote);
 

@@ -16,7 +16,6 @@ import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.nodelease.LeaseMessages;
 import dev.muster.membership.nodelease.LeasePolls;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.rules.PlantedFaults;
 import dev.muster.membership.swim.Isolation;
 import dev.muster.membership.swim.Status;
@@ -58,7 +57,7 @@ public final class DowningHarness {
 
     boolean isStoreDown;
     /** The confirmation that the votes of peers carry. */
-    long peerConfirmedNanos = LeaseMessage.CHALLENGES_UNSUPPORTED;
+    long peerConfirmedNanos;
 
     DowningStateMachine downing;
 
@@ -223,10 +222,10 @@ public final class DowningHarness {
     /** Starts a cluster that is recorded in a store, and whose members all vote and answer challenges. */
     void startRecordedCluster(String sketch) {
         SortedSet<NodeId> members = PartitionSketch.of(sketch).census().present();
-        peerConfirmedNanos = 0;
+
         voting.addAll(members);
         look(sketch);
-        attachStore(RecordMarks.reset(ClusterRecord.NONE.next(7, members, List.of()), true));
+        attachStore(ClusterRecord.NONE.next(7, members, List.of()));
         run(4_000);
     }
 
@@ -252,8 +251,7 @@ public final class DowningHarness {
 
     static DowningOutput vote(NodeId to, long number, LeaseMessage.Grant grant, RemainingLease... remainingLeases) {
         return new DowningOutput.Send(
-                to,
-                new LeaseMessage.Vote(number, grant, List.of(remainingLeases), 0, List.of(), 0, Standing.VOTER, true));
+                to, new LeaseMessage.Vote(number, grant, List.of(remainingLeases), 0, List.of(), 0, Standing.VOTER));
     }
 
     static Claim claim(NodeId node, Claim.Kind kind) {

@@ -15,6 +15,7 @@ import dev.muster.membership.nodelease.LeaseMessage.Claim;
 import dev.muster.membership.nodelease.LeaseMessage.Poll;
 import dev.muster.membership.nodelease.LeaseMessage.RemainingLease;
 import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.RecordConfirmation;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -75,11 +76,13 @@ class LeasePollsTest {
 
     @Test
     void a_certificate_from_voters_with_a_newer_record_counts_once_that_record_arrives() {
-        poll(certificate(ballot(poll(null)).number(), 9, 1));
+        ClusterRecord first = ClusterRecord.NONE.next(7, new TreeSet<>(roster), List.of());
+        node.told(roster.get(1), first);
+        poll(new Certificate(ballot(poll(null)).number(), first(9), 2, RecordConfirmation.VALIDITY_NANOS));
         node.run(100);
         assertThat(node.isEntitled()).isFalse();
 
-        node.told(roster.get(1), ClusterRecord.NONE.next(7, new TreeSet<>(roster), List.of()));
+        node.told(roster.get(1), first.next(7, first.voters(), List.of()));
         node.run(100);
 
         assertThat(node.isEntitled()).isTrue();

@@ -11,8 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.membership.downing.DowningSettings;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.RecordFlags;
 import dev.muster.membership.rules.PlantedFaults;
+import dev.muster.membership.wire.Extension;
+import dev.muster.membership.wire.Extensions;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
@@ -25,12 +27,12 @@ class RecordConfirmationTest {
     @Test
     void a_member_with_a_lease_cancels_a_challenge() {
         node.startRecordedCluster("{A}");
-        node.stored = RecordMarks.challenge(node.stored, D);
+        node.stored = RecordFlags.challenge(node.stored, D);
 
         node.run(2_000);
 
-        assertThat(RecordMarks.isChallenged(node.stored)).isFalse();
-        assertThat(RecordMarks.isAnswering(node.stored)).isTrue();
+        assertThat(RecordFlags.isChallenged(node.stored)).isFalse();
+        assertThat(RecordFlags.isAnswering(node.stored)).isTrue();
         assertThat(node.mayHoldLocks()).isTrue();
     }
 
@@ -40,7 +42,7 @@ class RecordConfirmationTest {
         node.asks(C);
         node.parted(C);
 
-        node.stored = RecordMarks.challenge(node.stored, D);
+        node.stored = RecordFlags.challenge(node.stored, D);
 
         assertThat(downs(node.run(3_500))).containsExactly("CRASH C");
     }
@@ -78,7 +80,7 @@ class RecordConfirmationTest {
     @Test
     void an_unrecorded_cluster_does_not_act_beside_a_living_one_of_an_earlier_release() {
         node.look("{A}");
-        node.attachStore(RecordMarks.reset(otherCluster(ClusterRecord.NONE), false));
+        node.attachStore(RecordFlags.ofEarlierRelease(otherCluster(ClusterRecord.NONE), false));
 
         for (int second = 0; second < 25; second++) {
             node.downing.onOtherClusterActive();
@@ -170,25 +172,14 @@ class RecordConfirmationTest {
     }
 
     @Test
-    void the_record_promises_answers_only_once_every_voter_has_been_upgraded() {
-        node.voting.add(B);
-        node.look("{A, B}");
-        node.attachStore(ClusterRecord.NONE.next(7, new TreeSet<>(List.of(A, B)), List.of()));
-        node.run(5_000);
-        assertThat(RecordMarks.isAnswering(node.stored)).isFalse();
+    void a_member_keeps_the_extensions_that_it_does_not_know_when_it_cancels_a_challenge() {
+        Extensions unknown = Extensions.of(Extension.optional(99, out -> out.writeString("new")));
+        node.startRecordedCluster("{A}");
+        node.stored = RecordFlags.challenge(node.stored.withExtensions(unknown), D);
 
-        node.peerConfirmedNanos = 0;
-        node.run(1_000);
+        node.run(2_000);
 
-        assertThat(RecordMarks.isAnswering(node.stored)).isTrue();
-    }
-
-    @Test
-    void the_promise_is_void_when_an_earlier_release_changes_the_voters() {
-        ClusterRecord marked = otherCluster(ClusterRecord.NONE);
-
-        assertThat(RecordMarks.isAnswering(marked.next(8, new TreeSet<>(List.of(C, D)), marked.out())))
-                .isFalse();
+        assertThat(node.stored.extensions()).isEqualTo(unknown);
     }
 
     @Test
@@ -230,6 +221,6 @@ class RecordConfirmationTest {
     }
 
     private static ClusterRecord otherCluster(ClusterRecord previous) {
-        return RecordMarks.reset(previous.next(8, new TreeSet<>(List.of(D)), List.of()), true);
+        return previous.next(8, new TreeSet<>(List.of(D)), List.of());
     }
 }

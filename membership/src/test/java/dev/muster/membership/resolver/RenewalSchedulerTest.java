@@ -17,12 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which members receive a node's direct renewals. The other members have a release without polls. */
+/** Tests which members receive a node's direct renewals.  */
 class RenewalSchedulerTest {
     private final SortedSet<NodeId> others = new TreeSet<>();
 
@@ -51,9 +50,8 @@ class RenewalSchedulerTest {
     }
 
     @ParameterizedTest
-    @Tag("slow")
-    @CsvSource({"3, 1", "4, 2", "8, 4", "9, 5", "33, 18", "100, 56", "1000, 551"})
-    void a_renewal_goes_to_an_alternating_quorum_plus_a_margin_above_eight_members(int members, int some) {
+    @CsvSource({"3, 1", "4, 2", "8, 4"})
+    void a_renewal_goes_to_an_alternating_quorum(int members, int some) {
         DowningHarness node = among(members);
 
         List<NodeId> first = asked(node.run(500));
@@ -66,7 +64,7 @@ class RenewalSchedulerTest {
 
     @Test
     void a_renewal_without_a_quorum_goes_to_the_rest_once_and_keeps_its_send_time() {
-        DowningHarness node = among(40);
+        DowningHarness node = among(8);
         node.voting.clear();
         List<DowningOutput> renewals = node.run(500);
         SortedSet<NodeId> first = new TreeSet<>(asked(renewals));
@@ -75,7 +73,7 @@ class RenewalSchedulerTest {
                         .message()
                         .number()
                 - LeasePolls.numberBase(A);
-        first.stream().limit(10).forEach(voter -> node.votes(voter, ordinal, LeaseMessage.Grant.GRANTED));
+        first.stream().limit(2).forEach(voter -> node.votes(voter, ordinal, LeaseMessage.Grant.GRANTED));
         node.voting.addAll(others);
 
         assertThat(asked(node.run(100))).isEmpty();
@@ -133,12 +131,11 @@ class RenewalSchedulerTest {
 
     @Test
     void the_first_renewal_after_a_pause_goes_to_all_members() {
-        DowningHarness node = among(40);
+        DowningHarness node = among(8);
         node.voting.clear();
-
         node.sleep(2_800);
 
-        assertThat(asked(node.run(100))).hasSize(39);
+        assertThat(asked(node.run(100))).hasSize(7);
     }
 
     @Test
@@ -151,8 +148,8 @@ class RenewalSchedulerTest {
 
     @Test
     void a_renewal_goes_to_all_members_if_the_selection_is_not_a_quorum() {
-        DowningHarness node = among(40, new DownAll());
+        DowningHarness node = among(8, new DownAll());
 
-        assertThat(asked(node.run(500))).hasSize(39);
+        assertThat(asked(node.run(500))).hasSize(7);
     }
 }

@@ -6,16 +6,18 @@ import static org.assertj.core.api.Assertions.fail;
 
 import com.sun.management.ThreadMXBean;
 import dev.muster.membership.NodeId;
+import dev.muster.membership.legacy.SwimFrameHeader;
 import dev.muster.membership.swim.MemberState.SuspectingNodes;
 import dev.muster.membership.swim.SwimMessage.Packet;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.membership.wire.NewerFrames;
+import dev.muster.membership.wire.UnknownExtensionException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.URL;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -93,40 +95,31 @@ class PacketCodecTest {
     }
 
     @Test
-    void skips_fields_that_a_newer_version_appends_to_a_state_or_message() {
-        MemberState memberState = SwimHarness.alive(2, 5);
-        Packet packet = new Packet(SwimHarness.node(3), 7, new SwimMessage.Nack(9), List.of(memberState));
-        byte[] bytes = codec.encode(packet);
-        int factLength = CodecSamples.encodedBytes(memberState) - 1;
-        int lengthAt = indexOfFact(bytes, memberState);
-        List<Byte> longer = new ArrayList<>();
-        for (int index = 0; index < bytes.length; index++) {
-            if (index == lengthAt + 1 + factLength) {
-                longer.addAll(List.of((byte) 1, (byte) 2, (byte) 3));
-            }
-            longer.add(index == lengthAt ? (byte) (factLength + 3) : bytes[index]);
-        }
-        longer.addAll(List.of((byte) 4, (byte) 5));
+    void skips_an_unknown_extension_unless_it_is_required() {
+        for (Packet packet : samples(1)) {
+            byte[] frame = codec.encode(packet);
 
-        assertThat(codec.decode(toArray(longer))).isEqualTo(packet);
+            assertThat(codec.decode(NewerFrames.withOptional(frame, 1 + Long.BYTES)))
+                    .isEqualTo(packet);
+            assertThatThrownBy(() -> codec.decode(NewerFrames.withRequired(frame, 1 + Long.BYTES)))
+                    .isInstanceOf(UnknownExtensionException.class);
+        }
     }
 
-    private static int indexOfFact(byte[] bytes, MemberState memberState) {
-        byte[] host = memberState.node().host().getBytes(StandardCharsets.UTF_8);
-        for (int index = bytes.length - host.length; index >= 0; index--) {
-            if (Arrays.equals(bytes, index, index + host.length, host, 0, host.length)) {
-                return index - 2;
-            }
-        }
-        throw new AssertionError("no fact in " + HexFormat.of().formatHex(bytes));
-    }
+    @Test
+    void rejects_a_frame_of_an_earlier_release_but_finds_its_sender() {
+        byte[] frame = new FrameWriter(1)
+                .writeFixed64(label())
+                .writeNode(SwimHarness.node(2))
+                .writeVarint(0)
+                .writeVarint(0)
+                .writeVarint(7)
+                .toBytes();
 
-    private static byte[] toArray(List<Byte> bytes) {
-        byte[] array = new byte[bytes.size()];
-        for (int index = 0; index < array.length; index++) {
-            array[index] = bytes.get(index);
-        }
-        return array;
+        assertThatThrownBy(() -> codec.decode(frame)).hasMessage("version must be 2, was 1");
+        assertThat(codec.isFromSameCluster(frame)).isTrue();
+        assertThat(SwimFrameHeader.findSender(frame)).hasValue(SwimHarness.node(2));
+        assertThat(SwimFrameHeader.findSender(codec.encode(samples(1).get(0)))).isEmpty();
     }
 
     @Test
@@ -247,8 +240,10 @@ class PacketCodecTest {
                 inputs.add(padded(header("a").writeVarint(0).writeVarint(kind).writeVarint(claim)));
                 inputs.add(padded(header("a").writeVarint(1).writeVarint(claim)));
             }
-            FrameWriter host = new FrameWriter(1).writeFixed64(label()).writeVarint(claim);
+            FrameWriter host =
+                    new FrameWriter(2).writeFixed64(label()).writeVarint(0).writeVarint(claim);
             inputs.add(padded(host));
+            inputs.add(padded(new FrameWriter(2).writeFixed64(label()).writeVarint(claim)));
         }
         inputs.add(codec.encode(new Packet(SwimHarness.node(2), 0, new SwimMessage.Gossip(), smallFacts(64, 0))));
         inputs.add(codec.encode(new Packet(SwimHarness.node(2), 0, new SwimMessage.Gossip(), smallFacts(24, 4))));
@@ -285,8 +280,9 @@ class PacketCodecTest {
     }
 
     private FrameWriter header(String host) {
-        return new FrameWriter(1)
+        return new FrameWriter(2)
                 .writeFixed64(label())
+                .writeVarint(0)
                 .writeString(host)
                 .writeVarint(1)
                 .writeFixed64(1)
@@ -324,8 +320,9 @@ class PacketCodecTest {
 
     @Test
     void rejects_a_sender_or_member_state_without_a_uid() {
-        byte[] noSender = new FrameWriter(1)
+        byte[] noSender = new FrameWriter(2)
                 .writeFixed64(label())
+                .writeVarint(0)
                 .writeString("a")
                 .writeVarint(1)
                 .writeFixed64(0)
@@ -350,7 +347,7 @@ class PacketCodecTest {
                         codec.decode(header("a").writeVarint(0).writeVarint(10).toBytes()))
                 .isInstanceOf(MalformedFrameException.class)
                 .hasMessageContaining("unknown message type");
-        assertThatThrownBy(() -> codec.decode(new byte[] {2}))
+        assertThatThrownBy(() -> codec.decode(new byte[] {3}))
                 .isInstanceOf(MalformedFrameException.class)
                 .hasMessageContaining("version");
     }

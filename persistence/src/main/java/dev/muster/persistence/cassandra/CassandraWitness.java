@@ -11,9 +11,8 @@ import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.Witness;
 import dev.muster.membership.swim.MembershipView;
-import dev.muster.persistence.plugin.NodeListFormat;
+import dev.muster.persistence.plugin.ClusterRecordColumns;
 import dev.muster.persistence.plugin.PluginFutures;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -86,11 +85,11 @@ public final class CassandraWitness implements Witness {
     private static ClusterRecord parseRecord(@Nullable Row row) {
         return row == null
                 ? ClusterRecord.NONE
-                : new ClusterRecord(
+                : ClusterRecordColumns.parse(
                         row.getLong("revision"),
                         row.getLong("cluster_id"),
-                        new TreeSet<>(NodeListFormat.parse(stringOrEmpty(row, "voters"))),
-                        NodeListFormat.parse(stringOrEmpty(row, "removed")));
+                        stringOrEmpty(row, "voters"),
+                        stringOrEmpty(row, "removed"));
     }
 
     private static String stringOrEmpty(Row row, String column) {
@@ -128,8 +127,8 @@ public final class CassandraWitness implements Witness {
         Object[] values = {
             next.revision(),
             next.clusterId(),
-            NodeListFormat.format(next.voters()),
-            NodeListFormat.format(next.out()),
+            ClusterRecordColumns.voters(next),
+            ClusterRecordColumns.removed(next),
             clusterName,
             next.revision() == 1 ? null : next.revision() - 1
         };

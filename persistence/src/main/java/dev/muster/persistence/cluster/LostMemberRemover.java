@@ -2,7 +2,7 @@ package dev.muster.persistence.cluster;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.RecordFlags;
 import dev.muster.membership.record.Witness;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -63,10 +63,9 @@ final class LostMemberRemover {
         remaining.removeAll(lost);
         List<NodeId> removed = new ArrayList<>(before.out());
         removed.addAll(lost);
-        ClusterRecord next =
-                RecordMarks.reset(before.next(before.clusterId(), remaining, removed), RecordMarks.isAnswering(before));
+        ClusterRecord next = RecordFlags.withoutChallenge(before.next(before.clusterId(), remaining, removed));
         ClusterRecord stored = awaitRecord(() -> witness.replace(next));
-        if (!stored.equals(next)) {
+        if (stored.revision() != next.revision() || !stored.voters().equals(remaining)) {
             throw new IllegalStateException(
                     "the record changed during the wait, so the cluster is recovering by itself; "
                             + "check it again with 'show'");

@@ -2,12 +2,11 @@ package dev.muster.persistence.postgresql;
 
 import dev.muster.membership.record.ActivityWitness;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.persistence.plugin.NodeListFormat;
+import dev.muster.persistence.plugin.ClusterRecordColumns;
 import dev.muster.persistence.postgresql.connection.Database;
 import dev.muster.persistence.postgresql.connection.PostgresqlSchema;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 
 /** Stores a cluster's membership record in the {@code cluster_record} table. */
@@ -60,13 +59,13 @@ public final class PostgresqlWitness implements ActivityWitness {
                             clusterName,
                             next.revision(),
                             next.clusterId(),
-                            NodeListFormat.format(next.voters()),
-                            NodeListFormat.format(next.out())),
-                    row -> stored.add(new ClusterRecord(
+                            ClusterRecordColumns.voters(next),
+                            ClusterRecordColumns.removed(next)),
+                    row -> stored.add(ClusterRecordColumns.parse(
                             row.getLong("revision"),
                             row.getLong("cluster_id"),
-                            new TreeSet<>(NodeListFormat.parse(row.getString("voters"))),
-                            NodeListFormat.parse(row.getString("removed")))));
+                            row.getString("voters"),
+                            row.getString("removed"))));
             return stored.isEmpty() ? ClusterRecord.NONE : stored.get(0);
         });
     }

@@ -2,13 +2,12 @@ package dev.muster.persistence.sqlite;
 
 import dev.muster.membership.record.ActivityWitness;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.persistence.plugin.NodeListFormat;
+import dev.muster.persistence.plugin.ClusterRecordColumns;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.sqlite.SQLiteConfig;
@@ -101,8 +100,8 @@ public final class SqliteWitness implements ActivityWitness, AutoCloseable {
                     clusterName,
                     next.revision(),
                     next.clusterId(),
-                    NodeListFormat.format(next.voters()),
-                    NodeListFormat.format(next.out()));
+                    ClusterRecordColumns.voters(next),
+                    ClusterRecordColumns.removed(next));
             if (next.voters().size() > 1) {
                 db.update(MARK_SHARED, clusterName + SHARED_SUFFIX);
             }
@@ -133,11 +132,7 @@ public final class SqliteWitness implements ActivityWitness, AutoCloseable {
         }
         try (ResultSet row = db.query(READ, clusterName)) {
             return row.next()
-                    ? new ClusterRecord(
-                            row.getLong(1),
-                            row.getLong(2),
-                            new TreeSet<>(NodeListFormat.parse(row.getString(3))),
-                            NodeListFormat.parse(row.getString(4)))
+                    ? ClusterRecordColumns.parse(row.getLong(1), row.getLong(2), row.getString(3), row.getString(4))
                     : ClusterRecord.NONE;
         }
     }

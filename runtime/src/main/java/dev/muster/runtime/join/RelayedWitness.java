@@ -4,24 +4,20 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.PeerHealth;
 import dev.muster.membership.record.ActivityWitness;
 import dev.muster.membership.record.ClusterRecord;
+import dev.muster.membership.record.ClusterRecordCodec;
 import dev.muster.membership.record.NoStoreAccessException;
 import dev.muster.membership.record.Witness;
 import dev.muster.membership.swim.MembershipView;
 import dev.muster.membership.swim.SwimExtension;
 import dev.muster.membership.threads.NodeThreads;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import dev.muster.membership.wire.Extensions;
+import dev.muster.membership.wire.FrameReader;
+import dev.muster.membership.wire.FrameWriter;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
@@ -38,6 +34,7 @@ import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.pattern.Patterns;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives a member without a store access to the cluster record, through any member that has one. Thread safe.
@@ -48,17 +45,12 @@ import org.apache.pekko.pattern.Patterns;
  * reply is a store timeout like any other.
  */
 public final class RelayedWitness implements ActivityWitness {
-    /** The role of the members that relay requests to their store. */
+    /** The role of the members that have a store, to which they relay requests. */
     public static final String ROLE = MembershipView.INTERNAL_ROLE_PREFIX + "record-relay";
 
-    private static final String ACTOR_NAME = "muster-record-relay";
+    private static final String ACTOR_NAME = "muster-cluster-record";
+    private static final int VERSION = 1;
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
-
-    /** Requests a read. Any other request is an encoded record to write. */
-    private static final byte[] READ = new byte[0];
-
-    /** The reply to a request that failed in the store. Any other reply is an encoded record. */
-    private static final byte[] FAILED = new byte[0];
 
     private final ActorSystem system;
     private final boolean hasOwnStore;
@@ -88,12 +80,12 @@ public final class RelayedWitness implements ActivityWitness {
     public CompletionStage<ClusterRecord> read() {
         boolean isFormation =
                 !hasOwnStore && !hasBeenRead.getAndSet(true) && findRelays().isEmpty();
-        return isFormation ? CompletableFuture.completedFuture(ClusterRecord.UNKEPT) : askAnyRelay(READ);
+        return isFormation ? CompletableFuture.completedFuture(ClusterRecord.UNKEPT) : askAnyRelay(null);
     }
 
     @Override
     public CompletionStage<ClusterRecord> replace(ClusterRecord next) {
-        return askAnyRelay(encode(next));
+        return askAnyRelay(next);
     }
 
     /** This node cannot observe the store, so it leaves the replacement of such a cluster to the members that can. */
@@ -132,13 +124,13 @@ public final class RelayedWitness implements ActivityWitness {
                 .map(PeerHealth::node);
     }
 
-    private CompletionStage<ClusterRecord> askAnyRelay(byte[] request) {
+    private CompletionStage<ClusterRecord> askAnyRelay(@Nullable ClusterRecord next) {
         List<Member> relays = findRelays();
         if (relays.isEmpty()) {
             return CompletableFuture.failedFuture(new NoStoreAccessException());
         }
         return ask(
-                relays.get(ThreadLocalRandom.current().nextInt(relays.size())).address(), request);
+                relays.get(ThreadLocalRandom.current().nextInt(relays.size())).address(), next);
     }
 
     /** Returns whether a randomly chosen live node that is not a member can read the record. The stage never fails. */
@@ -153,55 +145,37 @@ public final class RelayedWitness implements ActivityWitness {
         }
         NodeId node = outsiders.get(ThreadLocalRandom.current().nextInt(outsiders.size()));
         Address address = new Address(cluster.selfAddress().protocol(), system.name(), node.host(), node.port());
-        return ask(address, READ).handle((record, failure) -> failure == null);
+        return ask(address, null).handle((record, failure) -> failure == null);
     }
 
-    private CompletionStage<ClusterRecord> ask(Address relay, byte[] request) {
-        return Patterns.ask(system.actorSelection(relay + "/system/" + ACTOR_NAME), request, TIMEOUT)
+    private CompletionStage<ClusterRecord> ask(Address relay, @Nullable ClusterRecord next) {
+        return Patterns.ask(system.actorSelection(relay + "/system/" + ACTOR_NAME), encode(next), TIMEOUT)
                 .thenApply(reply -> {
-                    if (reply instanceof byte[] bytes && bytes.length > 0) {
-                        return decode(bytes);
+                    ClusterRecord stored = reply instanceof byte[] bytes ? decode(bytes) : null;
+                    if (stored != null) {
+                        return stored;
                     }
                     throw new IllegalStateException(relay.hostPort() + " failed to reach its store");
                 });
     }
 
-    private static byte[] encode(ClusterRecord record) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeLong(record.revision());
-            out.writeLong(record.clusterId());
-            writeNodes(out, record.voters());
-            writeNodes(out, record.out());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    /** A request without a record is a read, and a reply without one reports that the store has failed. */
+    private static byte[] encode(@Nullable ClusterRecord record) {
+        FrameWriter frame = new FrameWriter(VERSION);
+        Extensions.NONE.write(frame);
+        frame.writeVarint(record == null ? 0 : 1);
+        if (record != null) {
+            ClusterRecordCodec.write(frame, record);
         }
-        return bytes.toByteArray();
+        return frame.finish();
     }
 
-    private static void writeNodes(DataOutputStream out, Collection<NodeId> nodes) throws IOException {
-        out.writeShort(nodes.size());
-        for (NodeId node : nodes) {
-            out.writeUTF(node.host());
-            out.writeInt(node.port());
-            out.writeLong(node.uid());
-        }
-    }
-
-    private static ClusterRecord decode(byte[] bytes) {
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            return new ClusterRecord(in.readLong(), in.readLong(), new TreeSet<>(readNodes(in)), readNodes(in));
-        } catch (IOException e) {
-            throw new UncheckedIOException("Received a malformed cluster record", e);
-        }
-    }
-
-    private static List<NodeId> readNodes(DataInputStream in) throws IOException {
-        List<NodeId> nodes = new ArrayList<>();
-        for (int remaining = in.readUnsignedShort(); remaining > 0; remaining--) {
-            nodes.add(new NodeId(in.readUTF(), in.readInt(), in.readLong()));
-        }
-        return nodes;
+    private static @Nullable ClusterRecord decode(byte[] bytes) {
+        FrameReader frame = FrameReader.ofVersion(bytes, VERSION);
+        Extensions.read(frame, 0);
+        ClusterRecord record = frame.readVarintAtMost(1) == 1 ? ClusterRecordCodec.read(frame) : null;
+        frame.expectEnd();
+        return record;
     }
 
     private static final class RelayActor extends AbstractActor {
@@ -219,9 +193,12 @@ public final class RelayedWitness implements ActivityWitness {
         private void onRequest(byte[] request) {
             ActorRef requester = getSender();
             CompletionStage<?> unused = CompletableFuture.completedFuture(request)
-                    .thenCompose(bytes -> bytes.length == 0 ? store.read() : store.replace(decode(bytes)))
+                    .thenCompose(bytes -> {
+                        ClusterRecord next = decode(bytes);
+                        return next == null ? store.read() : store.replace(next);
+                    })
                     .whenComplete((record, failure) ->
-                            requester.tell(failure == null ? encode(record) : FAILED, ActorRef.noSender()));
+                            requester.tell(encode(failure == null ? record : null), ActorRef.noSender()));
         }
     }
 }

@@ -7,7 +7,7 @@ import dev.muster.membership.formation.ContactSourceReader;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordChallenge;
-import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.RecordFlags;
 import dev.muster.membership.record.Witness;
 import dev.muster.runtime.StartFailure;
 import dev.muster.sharding.bridge.startup.UpgradeLock;
@@ -145,7 +145,7 @@ final class UpgradeGuard {
             } else if (found.isEmpty()) {
                 challenge.restart();
                 write = Optional.empty();
-            } else if (!RecordMarks.isAnswering(found.get())) {
+            } else if (!RecordFlags.isAnswering(found.get())) {
                 return found;
             } else {
                 if (!hasLogged) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.Witness;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.StartFailure;
@@ -100,8 +99,7 @@ class SharedStoreTest {
         Witness witness = NodeStore.open(start(notes("notes")).system()).witness("shop");
         tills("shop").start().close();
         ClusterRecord stopped = read(witness);
-        ClusterRecord crashed = RecordMarks.reset(
-                stopped.next(7, new TreeSet<>(List.of(new NodeId("127.0.0.1", 7355, 1))), List.of()), true);
+        ClusterRecord crashed = stopped.next(7, new TreeSet<>(List.of(new NodeId("127.0.0.1", 7355, 1))), List.of());
         assertThat(witness.replace(crashed).toCompletableFuture().join()).isEqualTo(crashed);
 
         start(tills("green"));

@@ -6,7 +6,7 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.record.RecordChallenge;
-import dev.muster.membership.record.RecordMarks;
+import dev.muster.membership.record.RecordFlags;
 import dev.muster.membership.record.Witness;
 import java.time.Duration;
 import java.util.HashMap;
@@ -153,7 +153,7 @@ public final class OtherClusters {
         }
         Witness witness = witnesses.computeIfAbsent(host, openWitness);
         ClusterRecord record = SettingsStore.withRetries(() -> SettingsStore.await(witness.read()));
-        if (RecordMarks.isAnswering(record) && !settings.isClusterRecordUnused(host)) {
+        if (RecordFlags.isAnswering(record) && !settings.isClusterRecordUnused(host)) {
             requireStopped(host, witness, record, inUse);
         } else if ((settings.isClusterRecordUnused(host) || !record.voters().isEmpty()) && !isRenameConfirmed) {
             throw new StartupRejectedException("the cluster [" + host + "] hosts " + String.join(", ", inUse)

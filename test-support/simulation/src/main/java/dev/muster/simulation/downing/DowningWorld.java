@@ -54,13 +54,10 @@ public final class DowningWorld implements FaultPlanExecutor.NodeLifecycleHooks 
     long closedAddresses;
 
     /**
-     * The nodes that become voters only after their start, as a bit mask. The others behave like an earlier release,
-     * which counts every member that is up.
+     * The nodes that become voters only after their start, as a bit mask. The others behave like plain Pekko nodes,
+     * and count every member that is up.
      */
     long slowStarters;
-
-    /** The nodes whose release neither answers polls nor uses them. */
-    long nodesWithoutPolls;
 
     /** The upper bound on the time from when one of the {@link #slowStarters} is up until its start has finished. */
     long maxStartNanos = 1;

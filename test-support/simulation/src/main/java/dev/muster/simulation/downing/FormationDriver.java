@@ -11,7 +11,6 @@ import dev.muster.membership.formation.FormationContext;
 import dev.muster.membership.formation.FormationOutput;
 import dev.muster.membership.formation.FormationProtocol;
 import dev.muster.membership.record.ClusterRecord;
-import dev.muster.membership.record.RecordMarks;
 import dev.muster.membership.record.VoterEvidence;
 import dev.muster.membership.rules.PlantedFaults;
 import java.nio.ByteBuffer;
@@ -258,8 +257,7 @@ final class FormationDriver implements FormationOutput.Handler {
 
     private void onStoreReply(ClusterRecord current) {
         lastRecord = current;
-        SortedSet<NodeId> exited =
-                new TreeSet<>(current.voters().isEmpty() ? RecordMarks.formerMembers(current) : current.voters());
+        SortedSet<NodeId> exited = new TreeSet<>(current.voters().isEmpty() ? current.out() : current.voters());
         exited.removeIf(other -> !world.isLockReleased(node, world.nodeTable.indexOf(other)));
         execute(protocol.onRecordReceived(node.localClockNanos(), current, VoterEvidence.ofExited(exited)));
     }

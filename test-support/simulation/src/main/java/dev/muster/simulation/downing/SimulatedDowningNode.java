@@ -4,7 +4,6 @@ import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.Phase;
 import dev.muster.membership.exit.DeadMemberTracker.PortStatus;
 import dev.muster.membership.nodelease.LeaseCodec;
-import dev.muster.membership.nodelease.LeaseMessage;
 import dev.muster.membership.record.ClusterRecord;
 import dev.muster.membership.resolver.DowningOutput;
 import dev.muster.membership.resolver.DowningStateMachine;
@@ -304,9 +303,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         if (frame instanceof SimulatedFrame.DowningPacket downingPacket) {
             LeaseCodec.Packet packet = CODEC.decode(downingPacket.bytes().array());
             detector.recordSenderIfTracked(world.nodeTable.indexOf(packet.from()), 0);
-            if (!isUnknownInOwnRelease(packet.message())) {
-                execute(downing.receive(localClockNanos(), packet.from(), inOwnRelease(packet.message())));
-            }
+            execute(downing.receive(localClockNanos(), packet.from(), packet.message()));
         } else if (frame instanceof SimulatedFrame.PekkoEnvelope envelope) {
             if (envelope.to() == nodeIndex && envelope.sequence() > lastReceivedSequences[envelope.from()]) {
                 lastReceivedSequences[envelope.from()] = envelope.sequence();
@@ -321,27 +318,6 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         if (!isTerminated) {
             world.checker.check(this);
         }
-    }
-
-    /** A release without polls neither writes nor reads their flag in a vote, and cannot decode their messages. */
-    private LeaseMessage inOwnRelease(LeaseMessage message) {
-        if (!BitMasks.contains(world.nodesWithoutPolls, nodeIndex) || !(message instanceof LeaseMessage.Vote vote)) {
-            return message;
-        }
-        return new LeaseMessage.Vote(
-                vote.number(),
-                vote.grant(),
-                vote.remainingLeases(),
-                vote.recordRevision(),
-                vote.outlived(),
-                vote.confirmedNanos(),
-                vote.standing(),
-                false);
-    }
-
-    private boolean isUnknownInOwnRelease(LeaseMessage message) {
-        return BitMasks.contains(world.nodesWithoutPolls, nodeIndex)
-                && (message instanceof LeaseMessage.Poll || message instanceof LeaseMessage.Ballot);
     }
 
     private void receive(int from, PekkoMessage message) {
@@ -463,11 +439,8 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     @Override
     public void onSend(DowningOutput.Send output) {
-        if (isUnknownInOwnRelease(output.message())) {
-            return;
-        }
-        byte[] bytes =
-                CODEC.encode(new LeaseCodec.Packet(world.nodeTable.nodeId(nodeIndex), inOwnRelease(output.message())));
+
+        byte[] bytes = CODEC.encode(new LeaseCodec.Packet(world.nodeTable.nodeId(nodeIndex), output.message()));
         world.network.send(
                 name,
                 NodeTable.hostName(world.nodeTable.addressOf(world.nodeTable.indexOf(output.to()))),
@@ -516,11 +489,7 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
         ClusterRecord next = output.next();
         world.recordStore.compareAndSet(
                 this,
-                new ClusterRecord(
-                        next.revision(),
-                        next.clusterId() == 0 ? clusterId : next.clusterId(),
-                        next.voters(),
-                        next.out()),
+                next.withClusterId(next.clusterId() == 0 ? clusterId : next.clusterId()),
                 this::onStoreReply,
                 () -> execute(downing.onStoreFailure(localClockNanos())));
     }

@@ -26,7 +26,7 @@ final class SimulatedStranger {
     enum Kind {
         OTHER_STORE(FormationDriver.STORE_ID + 1),
         COPY_OF_STORE(FormationDriver.STORE_ID),
-        PREVIOUS_RELEASE(0);
+        NO_STORE(0);
 
         private final long storeId;
 
@@ -64,7 +64,6 @@ final class SimulatedStranger {
                 AdvertisedState.Kind.MEMBER,
                 CLUSTER_ID,
                 AdvertisedState.LeaseStatus.VALID,
-                true,
                 kind.storeId,
                 kind.storeId != 0);
         network.start(self.host(), (from, frame) -> stranger.receive(frame));
@@ -81,9 +80,9 @@ final class SimulatedStranger {
         } else if (frame instanceof SimulatedFrame.FormationPacket encoded) {
             FormationCodec.Packet packet =
                     FormationDriver.CODEC.decode(encoded.bytes().array());
-            if (packet.message() instanceof FormationMessage.AddressQuery) {
+            if (packet.message() instanceof FormationMessage.AddressQuery query) {
                 byte[] reply = FormationDriver.CODEC.encode(new FormationCodec.Packet(
-                        self, new FormationMessage.AddressReply(CLUSTER_ID, packet.from(), 0, 0)));
+                        self, new FormationMessage.AddressReply(CLUSTER_ID, packet.from(), 1, query.sentNanos())));
                 network.send(
                         self.host(), packet.from().host(), new SimulatedFrame.FormationPacket(ByteBuffer.wrap(reply)));
             }

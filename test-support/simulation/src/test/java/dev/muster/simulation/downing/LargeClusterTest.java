@@ -22,7 +22,7 @@ class LargeClusterTest {
     @Test
     @Tag("slow")
     void an_idle_node_among_fifty_sends_fewer_than_30_messages_per_second() {
-        DowningWorld world = world(50, NONE, 0);
+        DowningWorld world = world(50, NONE);
         world.network.runFor(15 * SECOND);
         long before = world.network.deliveredCount();
 
@@ -36,14 +36,14 @@ class LargeClusterTest {
     @Test
     @Tag("slow")
     void no_node_loses_its_lease_when_a_fifth_of_all_messages_is_lost() {
-        assertThat(lapsesUnderLoss(NONE, 0)).isZero();
+        assertThat(lapsesUnderLoss(NODES, NONE)).isZero();
     }
 
     @Test
     @Tag("slow")
-    void leases_lapse_under_loss_if_direct_renewals_never_go_to_the_remaining_members() {
-        assertThat(lapsesUnderLoss(NONE, -1)).isZero();
-        assertThat(lapsesUnderLoss(EnumSet.of(DowningRule.ASK_THE_REST), -1)).isPositive();
+    void leases_of_a_small_cluster_lapse_under_loss_if_renewals_never_go_to_the_remaining_members() {
+        assertThat(lapsesUnderLoss(8, NONE)).isZero();
+        assertThat(lapsesUnderLoss(8, EnumSet.of(DowningRule.ASK_THE_REST))).isPositive();
     }
 
     @Test
@@ -70,8 +70,8 @@ class LargeClusterTest {
         return side.stream().allMatch(node -> Long.bitCount(node.daemon.gossip().members()) == side.size());
     }
 
-    private static long lapsesUnderLoss(Set<DowningRule> off, long nodesWithoutPolls) {
-        DowningWorld world = world(NODES, off, nodesWithoutPolls);
+    private static long lapsesUnderLoss(int nodes, Set<DowningRule> off) {
+        DowningWorld world = world(nodes, off);
         world.network.setFaults(world.network.defaultLinkFaults().withLoss(0.2));
         return lapses(world, world.runningNodes(), 5);
     }
@@ -92,10 +92,10 @@ class LargeClusterTest {
 
     /** Returns a simulated cluster in which all nodes are up and hold leases. */
     private static DowningWorld world(Set<DowningRule> off) {
-        return world(NODES, off, 0);
+        return world(NODES, off);
     }
 
-    private static DowningWorld world(int nodes, Set<DowningRule> off, long nodesWithoutPolls) {
+    private static DowningWorld world(int nodes, Set<DowningRule> off) {
         DowningRunPlan plan = new DowningRunPlan(
                 nodes,
                 0,
@@ -109,7 +109,7 @@ class LargeClusterTest {
                 new FaultPlan(List.of()),
                 SECOND);
         DowningWorld world = new DowningWorld(1, plan, off, SwimDetector::new);
-        world.nodesWithoutPolls = nodesWithoutPolls;
+
         world.network.runUntil(2 * SECOND);
         return world;
     }

@@ -8,7 +8,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -27,20 +26,12 @@ class PolledLeasesTest {
     }
 
     @Test
-    void nodes_of_a_release_without_polls_come_and_go_among_the_others() {
-        assertThat(findViolations(SEEDS, seed -> runBesideFormerRelease(seed, 0, POLLED)))
-                .isEmpty();
-    }
-
-    @Test
     @Tag("slow")
     void clusters_cross_the_size_at_which_polls_begin() {
         assertThat(findViolations(
                         SEEDS / 2,
                         seed -> RandomDowningRun.run(seed, 10, 20, Optional.empty(), Set.of())
                                 .violation()))
-                .isEmpty();
-        assertThat(findViolations(SEEDS / 2, seed -> runBesideFormerRelease(seed, 10, Set.of())))
                 .isEmpty();
     }
 
@@ -68,17 +59,6 @@ class PolledLeasesTest {
                         seed -> StabilityRun.run(seed, EnumSet.noneOf(FormationRule.class), POLLED)
                                 .violation()))
                 .isEmpty();
-    }
-
-    /** A quarter of the processes have the former release, so restarts both upgrade and roll back. */
-    private static Optional<String> runBesideFormerRelease(long seed, int nodes, Set<DowningRule> disabledRules) {
-        DowningWorld world = new DowningWorld(seed, DowningRunPlan.random(seed, nodes, 20), disabledRules);
-        SplittableRandom random = new SplittableRandom(seed);
-        world.nodesWithoutPolls = random.longs(2).reduce(-1, (left, right) -> left & right);
-        return world.runAndCatchViolation(() -> {
-            world.runFaultPeriod();
-            world.runUntilRecovered();
-        });
     }
 
     private static List<String> findViolations(int seeds, LongFunction<Optional<String>> run) {

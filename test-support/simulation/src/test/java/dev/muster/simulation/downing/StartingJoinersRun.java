@@ -92,8 +92,8 @@ final class StartingJoinersRun {
     }
 
     /**
-     * Splits the cluster at random while the joiners start and become voters. In a third of the runs, some nodes are of
-     * an earlier release. No node may hold a lease once it is fenced, and the cluster must recover.
+     * Splits the cluster at random while the joiners start and become voters. In a third of the runs, some nodes lack the
+     * starting role. No node may hold a lease once it is fenced, and the cluster must recover.
      */
     static Optional<String> runWithPartition(long seed, Strategy strategy, Set<DowningRule> disabledRules) {
         // Without a store, a single contact point forms a second cluster whenever it restarts.
