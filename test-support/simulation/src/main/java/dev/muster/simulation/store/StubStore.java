@@ -7,6 +7,7 @@ import dev.muster.membership.store.StateFence;
 import dev.muster.membership.store.Store;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** A store that supports no operation, for tests that override those they expect. */
 public abstract class StubStore implements Store {
@@ -31,7 +32,8 @@ public abstract class StubStore implements Store {
     }
 
     @Override
-    public CompletableFuture<?> writeState(String persistenceId, StateFence held, long revision, Object state) {
+    public CompletableFuture<?> writeState(
+            String persistenceId, StateFence held, long revision, @Nullable Object state) {
         throw new AssertionError("unexpected write of a state");
     }
 
