@@ -128,6 +128,26 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- ModulePathIT puts these jars on the module path. -->
+            <id>module-path</id>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <phase>pre-integration-test</phase>
+            <configuration>
+              <excludeArtifactIds>muster-spring-boot-starter,spring-security-web</excludeArtifactIds>
+              <includeScope>runtime</includeScope>
+              <outputFile>${project.build.directory}/module-path.txt</outputFile>
+              <skip>${skipTests}</skip>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>
     </plugins>
