@@ -106,10 +106,10 @@ class VersionedCodecTest {
         assertThat(SERIALIZER.toBinary(event))
                 .asHexString()
                 .isEqualToIgnoringCase(
-                        "01055075727365074164646564403318bf6563656e74731902ee6863757272656e637963434846ff");
+                        "0200055075727365074164646564403318bf6563656e74731902ee6863757272656e637963434846ff");
         assertThat(SERIALIZER.toBinary(state))
                 .asHexString()
-                .isEqualToIgnoringCase("01075075727365403218bf6563656e74731902ee6863757272656e637963434846ff");
+                .isEqualToIgnoringCase("0200000000075075727365403218bf6563656e74731902ee6863757272656e637963434846ff");
     }
 
     @Test
