@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -308,6 +309,18 @@ final class FolderContent implements StoreContent {
             }
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(storedBytes()).as(id).contains(texts));
+        }
+
+        /** Like {@link #awaitStored}, but causes a snapshot with stored replies, which overtake no erasure. */
+        void awaitStoredWithoutEvents(String... texts) {
+            await().atMost(PATIENCE.multipliedBy(3)).untilAsserted(() -> {
+                for (int reads = 0; place == Place.SNAPSHOT && reads < SNAPSHOT_EVERY; reads++) {
+                    node.entity(Folder.class, id)
+                            .once(UUID.randomUUID().toString())
+                            .await(new Folder.Read());
+                }
+                assertThat(storedBytes()).as(id).contains(texts);
+            });
         }
 
         private String storedBytes() {

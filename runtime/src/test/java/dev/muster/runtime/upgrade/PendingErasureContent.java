@@ -12,6 +12,7 @@ import dev.muster.sharding.DurableEntity;
 import dev.muster.sharding.EntitySettings;
 import dev.muster.sharding.Remember;
 import dev.muster.sharding.Request;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,9 +22,6 @@ import java.util.stream.Stream;
 final class PendingErasureContent implements StoreContent {
     static final String KEPT_LANTERN = "kept-lantern";
     static final String ERASED_LANTERN = "erased-lantern";
-
-    /** The places of an erasure that no write has overtaken. A snapshot would need later writes. */
-    private static final List<Place> WITHOUT_SNAPSHOT = List.of(Place.JOURNAL, Place.STATE);
 
     final Set<String> litLanterns = ConcurrentHashMap.newKeySet();
 
@@ -68,11 +66,19 @@ final class PendingErasureContent implements StoreContent {
 
     @Override
     public void write(Node node) {
-        for (Place place : WITHOUT_SNAPSHOT) {
+        List<Handle> senders = new ArrayList<>();
+        for (Place place : Place.values()) {
             Handle byMessage = block(folders.find(node, place, "waiting"));
             byMessage.sender().send(Action.COUNT_AND_ERASE);
-            byMessage.awaitStored("muster-waiting ", "muster-asks ");
+            byMessage.awaitStoredWithoutEvents("muster-waiting ", "muster-asks ");
 
+            Handle overtaken = folders.find(node, place, "overtaken");
+            writeOvertaken(overtaken);
+            Handle unacknowledged = folders.find(node, place, "unacknowledged");
+            writeUnacknowledged(unacknowledged);
+            senders.addAll(List.of(byMessage.sender(), overtaken.sender(), unacknowledged.sender()));
+        }
+        for (Place place : List.of(Place.JOURNAL, Place.STATE)) {
             Handle byReminder = block(folders.find(node, place, "reminded"));
             byReminder.run(Action.REMIND);
             byReminder.awaitStored("muster-waiting ", "muster-asks ");
@@ -82,10 +88,7 @@ final class PendingErasureContent implements StoreContent {
             confirmed.sender().send(Action.ERASE_AT_GATE);
             confirmed.sender().awaitStored("muster-erasing ");
         }
-        for (Place place : Place.values()) {
-            writeOvertaken(folders.find(node, place, "overtaken"));
-            writeUnacknowledged(folders.find(node, place, "unacknowledged"));
-        }
+        assertThat(senders).as("the messages are unanswered").allMatch(sender -> sender.lines().isEmpty());
         writeMarkedLantern(node);
     }
 
@@ -95,14 +98,15 @@ final class PendingErasureContent implements StoreContent {
         return entity;
     }
 
+    /** The gate keeps the entity from refusing the erasure. */
     private void writeOvertaken(Handle entity) {
-        block(entity).sender().send(Action.COUNT_AND_ERASE);
+        block(entity).sender().send(Action.ERASE_AT_GATE);
         await().atMost(PATIENCE)
                 .until(() -> Stream.concat(database.events().stream(), database.states().stream())
                         .filter(entry -> entry.persistenceId().endsWith("|" + entity.id))
-                        .anyMatch(entry -> entry.payload().contains("muster-asks ")));
+                        .anyMatch(entry -> entry.payload().contains("muster-waiting ")));
         entity.note("after");
-        entity.awaitStored("muster-waiting ", " true", "muster-asks ");
+        entity.awaitStored("muster-waiting ", " true");
     }
 
     /** The entity has been erased and written again, but the gate keeps the sender from storing the reply. */
