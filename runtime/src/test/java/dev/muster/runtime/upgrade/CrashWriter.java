@@ -8,6 +8,7 @@ import dev.muster.runtime.Node;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -21,6 +22,9 @@ final class CrashWriter {
 
     /** A reader takes the recorded address, so that it contacts no other process. It is below the ephemeral ports. */
     private static final int PORT = 24153;
+
+    /** Includes the start of a JVM and a node. */
+    private static final Duration RUN_LIMIT = PATIENCE.multipliedBy(5);
 
     private CrashWriter() {}
 
@@ -48,14 +52,15 @@ final class CrashWriter {
     }
 
     static void write(StoreDatabase database, String kind, String location) throws IOException, InterruptedException {
-        Path written = Files.createTempDirectory(Path.of("runtime", "target"), "crash").resolve("written");
-        runUntil(written, kind, location, () -> await().atMost(PATIENCE).until(() -> Files.exists(written)));
+        Path written =
+                Files.createTempDirectory(Path.of("runtime", "target"), "crash").resolve("written");
+        runUntil(written, kind, location, () -> await().atMost(RUN_LIMIT).until(() -> Files.exists(written)));
         if (!kind.equals("sqlite")) { // The record of SQLite expires instead.
             runUntil(
                     written,
                     kind,
                     location,
-                    () -> await().atMost(PATIENCE)
+                    () -> await().atMost(RUN_LIMIT)
                             .until(() -> database.formerMembers().contains(CHALLENGE_MARK)));
         }
     }

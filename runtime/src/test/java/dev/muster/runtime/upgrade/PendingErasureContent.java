@@ -88,7 +88,9 @@ final class PendingErasureContent implements StoreContent {
             confirmed.sender().send(Action.ERASE_AT_GATE);
             confirmed.sender().awaitStored("muster-erasing ");
         }
-        assertThat(senders).as("the messages are unanswered").allMatch(sender -> sender.lines().isEmpty());
+        assertThat(senders)
+                .as("the messages are unanswered")
+                .allMatch(sender -> sender.lines().isEmpty());
         writeMarkedLantern(node);
     }
 
