@@ -57,7 +57,10 @@ class ModulePathIT {
     }
 
     private static String find(MarkdownPage page, String declaration) {
-        return page.code("java").stream().filter(code -> code.contains(declaration)).findFirst().orElseThrow();
+        return page.code("java").stream()
+                .filter(code -> code.contains(declaration))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static String tool(String name) {

@@ -71,7 +71,7 @@ class ShardingLayersTest {
             sharding.threads:            foundation.threads
             cluster.handoff:             api.* foundation.* core.entity core.lifecycle core.shard
             cluster.transport:           api.* foundation.* cluster.handoff.LeaveStatus
-            cluster.release:             api.* foundation.* core.journal core.storage workflows.runner
+            cluster.release:             api.* foundation.* core.delivery core.journal core.storage workflows.runner
             cluster.placement:           api.* foundation.* sharding.pekko cluster.release core.lifecycle.HandOffDeadlines
             cluster.routing:             api.* core.* workflows.runner sharding.pekko
             cluster.routing:             cluster.handoff cluster.placement cluster.release cluster.transport
@@ -86,6 +86,7 @@ class ShardingLayersTest {
     /** What the classes of the API may use besides {@code spi}. */
     private static final Map<String, List<String>> ENTRY_POINTS = parse("""
             sharding.EntityType: api.codec.WireNames
+            sharding.Wiring:     core.behavior.BehaviorEngine workflows.runner.RunnerEngine sharding.assembly
             """);
 
     /** What the other modules, or some of their packages, may use. */
@@ -116,6 +117,7 @@ class ShardingLayersTest {
             spring:                 cluster.release.ApplicationStart api.json.ProblemType api.json.FailureProblem
             spring:                 foundation.request.UnkeyedAsk sharding.bridge.OutsideCalls
             spring:                 sharding.testkit.simulation.CurrentSimulation
+            testkit.Release:        foundation.observation.TurnObserver workflows.runner.RunnerEngine sharding.assembly
             testkit.monitor:        foundation.observation.TurnObserver
             benchmarks:             cluster.placement foundation.subscription.TopicEntity
             """);
