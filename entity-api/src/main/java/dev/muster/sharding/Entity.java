@@ -1,5 +1,6 @@
 package dev.muster.sharding;
 
+import dev.muster.entityapi.spi.CallService;
 import dev.muster.entityapi.spi.EntityRuntime;
 import dev.muster.entityapi.spi.RejectionCodes;
 import java.time.Instant;
@@ -66,8 +67,48 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /**
-     * Registers a handler for the reply to an outbox message that this entity has sent with {@link Persisted#thenSend}.
-     * Call this in the constructor. Without such a handler, the reply is discarded.
+     * Registers the function that makes one type of call to an external service. Call this in the constructor. A handler
+     * stores such a call with {@link Persisted#thenCall}, and {@link #onReply} or {@link #onRejected} gets its outcome.
+     *
+     * <pre>{@code
+     * record Charge(long cents) implements Request<Order, String> {}
+     *
+     * onCall(Charge.class, (charge, key) -> bank.chargeAsync(key, charge.cents()));
+     * on(Pay.class, pay -> persist(new Paying()).thenCall(new Charge(pay.cents())).thenDone());
+     * onReply(Charge.class, (charge, receipt) -> persist(new Paid(receipt)).thenDone());
+     * }</pre>
+     *
+     * <p>If the stage fails with {@link RequestRejected}, the call is rejected. Any other failure, anything that the function
+     * throws, and a stage that takes longer than a minute count as a failed attempt, which is retried with a backoff.
+     *
+     * @param type a request of this entity whose reply type is the service's result. It is stored and changed between
+     *     releases like an outbox message. Sending it to the entity is rejected
+     * @param service starts an attempt. It receives the call, and an idempotency key that is the same for every attempt at
+     *     this call and different for every other call; forward the key so that the service can detect duplicates. The
+     *     function runs on the entity's thread and must not block; see {@link #onCallBlocking}. It must not use the state,
+     *     which may change between attempts
+     * @throws IllegalStateException if the type already has a handler, or the constructor has returned
+     */
+    // Not final, because an existing subclass may already declare this method.
+    protected <R, Q extends Request<E, R>> void onCall(
+            Class<Q> type, BiFunction<? super Q, String, ? extends CompletionStage<R>> service) {
+        Objects.requireNonNull(service, "the function of onCall must not be null");
+        runtime.addService(type, new CallService.Asynchronous((call, key) -> service.apply(type.cast(call), key)));
+    }
+
+    /**
+     * Like {@link #onCall}, for a blocking client such as JDBC or Spring's {@code RestClient}. Each attempt runs on another
+     * thread, as described at {@link #pipeBlocking(Callable)}, and is interrupted after a minute.
+     */
+    // Not final, because an existing subclass may already declare this method.
+    protected <R, Q extends Request<E, R>> void onCallBlocking(Class<Q> type, BlockingCall<? super Q, R> service) {
+        Objects.requireNonNull(service, "the function of onCallBlocking must not be null");
+        runtime.addService(type, new CallService.Blocking((call, key) -> service.call(type.cast(call), key)));
+    }
+
+    /**
+     * Registers a handler for the reply to an outbox message that this entity has sent with {@link Persisted#thenSend},
+     * or to a call that it has stored with {@link Persisted#thenCall}. Call this in the constructor. Without such a handler, the reply is discarded.
      *
      * <pre>{@code
      * onReply(Stock.Take.class, (take, left) -> persist(new Taken(take.item())).thenDone());
@@ -92,7 +133,8 @@ public abstract class Entity<E extends Entity<E>> {
 
     /**
      * Registers a handler that runs when the receiver rejects an outbox message that this entity has sent with
-     * {@link Persisted#thenSend}. Call this in the constructor. Without such a handler, the rejection is only logged.
+     * {@link Persisted#thenSend}, or a service rejects a {@linkplain #onCall call}.
+     * Call this in the constructor. Without such a handler, the rejection is only logged.
      * The guarantees of {@link #onReply} and its rule for supertypes apply.
      *
      * <pre>{@code
@@ -357,9 +399,9 @@ public abstract class Entity<E extends Entity<E>> {
      * rejects asks with {@link Overloaded} and lets tells wait, so give every stage a timeout. The result follows the entity
      * through a move, a restart or an outage of the store, and the function then runs on the instance that has stopped.
      * If a move or a stop cannot wait any longer, the pipe fails with an {@link EntityException} whose outcome is
-     * {@link RequestOutcome#UNKNOWN}. The result is lost if the node fails. If the work must complete, record it in the
-     * state and restart it in {@link #onActivate}. If that reaches the same call of {@code pipe}, the earlier results of that
-     * call are dropped.
+     * {@link RequestOutcome#UNKNOWN}. The result is lost if the node fails. If the work must complete, store it
+     * with {@link Persisted#thenCall} or {@link Persisted#thenSend} instead. If {@link #onActivate} reaches the same call of
+     * {@code pipe}, the earlier results of that call are dropped.
      *
      * @param stage the operation, such as an HTTP call or an ask to another entity
      * @param request converts the stage's value to a request; it runs on the entity's thread

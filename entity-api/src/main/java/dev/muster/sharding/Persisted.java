@@ -89,6 +89,26 @@ public final class Persisted<S> {
     }
 
     /**
+     * Calls an external service reliably once the write has committed. The function that {@link Entity#onCall} or
+     * {@link Entity#onCallBlocking} has registered for the record makes the call.
+     *
+     * <p>The call is stored in this entity's outbox as part of the write, and counts toward its {@linkplain #thenSend limit}.
+     * Muster repeats it with the same idempotency key until the service returns a result or rejects it, even if nodes fail in
+     * between. The write of its {@link Entity#onReply} or {@link Entity#onRejected} handler takes effect exactly once.
+     * Calls run in parallel, so store a call that must follow another in the handler of that one's reply.
+     *
+     * @return this write
+     * @throws IllegalArgumentException if this entity has registered no function for the record
+     * @throws IllegalStateException if this write was created by {@code forget()}
+     * @throws UnserializableMessage if the record cannot be encoded
+     */
+    public Persisted<S> thenCall(Request<?, ?> call) {
+        Objects.requireNonNull(call, "the call must not be null");
+        entity.runtime().attachCall(requireWrite(), entity.self(), call);
+        return this;
+    }
+
+    /**
      * Stores a reminder with this write. A reminder is a durable timer: the entity receives the request after the
      * delay, on whichever node owns it then, even if it was passivated or the whole cluster was down in between.
      *

@@ -19,6 +19,18 @@ class Wallet extends EventSourcedEntity<Wallet, Wallet.Balance, Record> {
 
     record Opened() {}
 
+    record TopUp(String card, long cents) implements Request<Wallet, Void> {}
+
+    record ToppedUp(long cents, String receipt) {}
+
+    record Declined(String reason) {}
+
+    interface Bank {
+        CompletionStage<String> charge(String key, String card, long cents);
+    }
+
+    Bank bank;
+
     Wallet() {
         super(new Balance(0));
     }

@@ -5,11 +5,11 @@ class Order extends EventSourcedEntity<Order, Order.State, Record> {
 
     record Place(String item) implements Request<Order, Void> {}
 
-    record Confirm() implements Request<Order, Void> {}
+    record CheckStock(String item) implements Request<Order, Void> {}
 
-    record Decline(String reason) implements Request<Order, Void> {}
+    record Counted(long units) implements Request<Order, Void> {}
 
-    record ReserveAgain() implements Request<Order, Void> {}
+    record NotCounted() implements Request<Order, Void> {}
 
     record Expire() implements Request<Order, Void> {}
 
@@ -19,7 +19,11 @@ class Order extends EventSourcedEntity<Order, Order.State, Record> {
 
     record Close() implements Request<Order, Void> {}
 
-    record Placed(String item, Instant until) {}
+    record Placed(String item) {}
+
+    record Confirmed() {}
+
+    record Declined(String reason) {}
 
     record Paid(long cents) {}
 
@@ -35,4 +39,6 @@ class Order extends EventSourcedEntity<Order, Order.State, Record> {
 
 class Stock extends Entity<Stock> {
     record Reserve(long units) implements Request<Stock, Long> {}
+
+    record Count() implements Request<Stock, Long> {}
 }

@@ -11,6 +11,7 @@ import dev.muster.entities.foundation.subscription.EntityTopic;
 import dev.muster.entities.foundation.subscription.TopicEntity;
 import dev.muster.entities.foundation.threads.Drainable;
 import dev.muster.entities.foundation.watch.UpdateLog;
+import dev.muster.entityapi.spi.CallService;
 import dev.muster.entityapi.spi.EntityRuntime;
 import dev.muster.entityapi.spi.WaitingReplies;
 import dev.muster.membership.wire.Unicode;
@@ -86,6 +87,11 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     @Override
     public void addRejectionHandler(Class<?> type, BiFunction<Object, RequestRejected, Effect<?>> handler) {
         behavior.handlers().addRejectionHandler(type, handler);
+    }
+
+    @Override
+    public void addService(Class<?> callType, CallService service) {
+        behavior.handlers().addService(callType, service);
     }
 
     @Override
@@ -230,6 +236,17 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
                 write,
                 new OutgoingMessage(0, receiver.entityName(), receiver.encodeRequest(message), "")
                         .withContext(receiver.contextToSend()));
+    }
+
+    @Override
+    public void attachCall(Object write, EntityRef<?> self, Object call) {
+        CallService unused = behavior.handlers().requireService(call);
+        behavior.handlers().requireUnambiguousHandlers(call);
+        OutboxTarget target = OutboxTarget.of(self);
+        attach(
+                write,
+                OutgoingMessage.call(target.entityName(), target.encodeRequest(call))
+                        .withContext(target.contextToSend()));
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.muster.entities.behavior;
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.entityapi.protocol.UpcastRegistry;
+import dev.muster.entityapi.spi.CallService;
 import dev.muster.sharding.Effect;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestOutcome;
@@ -46,6 +47,7 @@ public final class HandlerRegistry {
     private static final class ResponseHandlers {
         private final Map<Class<?>, BiFunction<Object, @Nullable Object, Effect<?>>> replies = new HashMap<>();
         private final Map<Class<?>, BiFunction<Object, RequestRejected, Effect<?>>> rejections = new HashMap<>();
+        private Map<Class<?>, CallService> services = Map.of();
         private @Nullable TaggedReplyHandler tagged;
     }
 
@@ -131,6 +133,30 @@ public final class HandlerRegistry {
         typesAndHandlers = Arrays.copyOf(typesAndHandlers, end + 2);
         typesAndHandlers[end] = requestType;
         typesAndHandlers[end + 1] = handler;
+    }
+
+    /** A call is a request of the entity, so that its protocol, its upcasts and the checks of releases cover it. */
+    void addService(Class<?> callType, CallService service) {
+        requireInConstructor(formatCall("onCall", callType));
+        addRequestHandler(
+                callType,
+                call -> new Effect.Reject<>(
+                        callType.getSimpleName() + " is a call that " + typeName
+                                + " makes to a service, so it cannot be sent or scheduled; store it with thenCall(...) in a handler"));
+        ResponseHandlers handlers = getOrCreateResponseHandlers();
+        handlers.services = handlers.services.isEmpty() ? new HashMap<>(2) : handlers.services;
+        handlers.services.put(callType, service);
+    }
+
+    /** Returns the function that makes a call, or throws {@link IllegalArgumentException} if there is none. */
+    public CallService requireService(Object call) {
+        CallService service = responseHandlers == null ? null : responseHandlers.services.get(call.getClass());
+        if (service == null) {
+            throw new IllegalArgumentException(typeName + " has no function for the call "
+                    + call.getClass().getSimpleName() + "; register one with " + formatCall("onCall", call.getClass())
+                    + " in its constructor");
+        }
+        return service;
     }
 
     Set<Class<?>> handledRequestTypes() {

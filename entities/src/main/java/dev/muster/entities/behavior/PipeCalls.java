@@ -1,6 +1,7 @@
 package dev.muster.entities.behavior;
 
 import dev.muster.sharding.Overloaded;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
@@ -8,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Helpers for the calls that feed a pipe, shared by entities and workflow steps. */
 public final class PipeCalls {
+    /** The time after which an attempt at a stored call, or at the call of a workflow, has failed. */
+    public static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
+
     private PipeCalls() {}
 
     /**

@@ -48,13 +48,9 @@ public record DeferredOutboxReply(OutgoingMessage message, EncodedReply answer) 
         long number = in.readVarint();
         String tag = WireFields.readName(in);
         OutgoingMessage message = new OutgoingMessage(
-                number,
-                WireFields.readEntityName(in),
-                WireFields.readEncoded(in),
-                tag,
-                reminder.trace(),
-                reminder.context(),
-                Extensions.NONE);
+                        number, WireFields.readEntityName(in), WireFields.readEncoded(in), tag)
+                .withTraceContext(reminder.trace())
+                .withContext(reminder.context());
         return new DeferredOutboxReply(message, WireFields.readReplyWithoutExtensions(in));
     }
 }

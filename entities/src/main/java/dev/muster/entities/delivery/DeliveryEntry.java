@@ -48,9 +48,10 @@ public sealed interface DeliveryEntry {
     record Generation(long id, long lastMessageNumber) implements DeliveryEntry {}
 
     /**
-     * An outbox message, which is resent until the receiver replies.
+     * An outbox message, which is resent until the receiver replies, or a call, which is repeated until its service does.
      *
      * @param number higher than that of every earlier message; approximately the time in microseconds
+     * @param to the receiver; for a call, the entity itself, whose protocol has the record
      * @param tag a label by which the sending entity recognizes the message; may be empty
      * @param trace the message's {@link TraceContext}
      * @param skipped the extensions that a newer release has stored with the message
@@ -60,28 +61,51 @@ public sealed interface DeliveryEntry {
             EntityName to,
             EncodedValue message,
             String tag,
+            boolean isCall,
             String trace,
             RequestContext context,
             Extensions skipped)
             implements DeliveryEntry {
         /** Creates a message without a trace or a request context. */
         public OutgoingMessage(long number, EntityName to, EncodedValue message, String tag) {
-            this(number, to, message, tag, TraceContext.NONE, RequestContext.empty(), Extensions.NONE);
+            this(number, to, message, tag, false, TraceContext.NONE, RequestContext.empty(), Extensions.NONE);
+        }
+
+        public static OutgoingMessage call(EntityName self, EncodedValue call) {
+            return new OutgoingMessage(0, self, call, "").asCall();
+        }
+
+        OutgoingMessage asCall() {
+            return new OutgoingMessage(number, to, message, tag, true, trace, context, skipped);
+        }
+
+        OutgoingMessage withNumber(long newNumber) {
+            return new OutgoingMessage(newNumber, to, message, tag, isCall, trace, context, skipped);
+        }
+
+        /** Returns what the messages have in common that are delivered one at a time. A call waits for no other. */
+        Object queueId() {
+            return isCall ? number : to;
+        }
+
+        /** Returns the receiver, for logs and errors. */
+        public String describeReceiver() {
+            return isCall ? "a service" : to.toString();
         }
 
         @Override
         public OutgoingMessage withTraceContext(String traceContext) {
-            return new OutgoingMessage(number, to, message, tag, traceContext, context, skipped);
+            return new OutgoingMessage(number, to, message, tag, isCall, traceContext, context, skipped);
         }
 
         @Override
         public OutgoingMessage withContext(RequestContext newContext) {
-            return new OutgoingMessage(number, to, message, tag, trace, newContext, skipped);
+            return new OutgoingMessage(number, to, message, tag, isCall, trace, newContext, skipped);
         }
 
         @Override
         public OutgoingMessage withSkipped(Extensions extensions) {
-            return new OutgoingMessage(number, to, message, tag, trace, context, extensions);
+            return new OutgoingMessage(number, to, message, tag, isCall, trace, context, extensions);
         }
     }
 

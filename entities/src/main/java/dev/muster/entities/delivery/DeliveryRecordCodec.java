@@ -46,7 +46,10 @@ public final class DeliveryRecordCodec {
     // The tags of the extensions of a message or a reminder.
     private static final int CONTEXT = 1;
     private static final int TRACE = 2;
-    private static final int LAST_ENTRY_TAG = TRACE;
+    private static final int CALL = 3;
+    private static final int LAST_ENTRY_TAG = CALL;
+
+    private static final Extension CALL_MARK = Extension.required(CALL, out -> {});
 
     private DeliveryRecordCodec() {}
 
@@ -141,7 +144,11 @@ public final class DeliveryRecordCodec {
             out.writeVarint(OUTGOING).writeVarint(message.number());
             WireFields.write(message.to(), out);
             WireFields.write(message.message(), out);
-            writeExtensions(message.trace(), message.context(), message.skipped(), out.writeString(message.tag()));
+            writeExtensions(
+                    message.trace(),
+                    message.context(),
+                    message.isCall() ? message.skipped().with(CALL_MARK) : message.skipped(),
+                    out.writeString(message.tag()));
         } else if (entry instanceof MessageSettled settled) {
             out.writeVarint(SETTLED).writeVarint(settled.number());
         } else if (entry instanceof HandledMessage handled) {
@@ -181,6 +188,9 @@ public final class DeliveryRecordCodec {
             return entry;
         }
         Extensions extensions = Extensions.read(in, LAST_ENTRY_TAG);
+        if (entry instanceof OutgoingMessage message && extensions.find(CALL) != null) {
+            entry = message.asCall();
+        }
         return extensions.isEmpty()
                 ? entry
                 : entry.withTraceContext(WireFields.traceIn(extensions, TRACE))

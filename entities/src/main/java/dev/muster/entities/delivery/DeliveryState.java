@@ -301,14 +301,7 @@ public final class DeliveryState {
                     entries.add(new Generation(seed, 0));
                 }
                 lastNumber = Math.max(lastNumber + 1, nowMicros);
-                entries.add(new OutgoingMessage(
-                        lastNumber,
-                        message.to(),
-                        message.message(),
-                        message.tag(),
-                        message.trace(),
-                        message.context(),
-                        message.skipped()));
+                entries.add(message.withNumber(lastNumber));
             } else {
                 entries.add(entry);
             }

@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * until the receiver replies. Only one message per receiver is in flight at a time, which preserves their order. A
  * message is <em>settled</em> once a later write has recorded its reply; after that it is never sent again.
  *
+ * <p>A call to a service is a message with a queue of its own.
+ *
  * <pre>
  *   stored: WAITING --send--&gt; IN FLIGHT --reply--&gt; REPLIED --{@link MessageSettled} is stored--&gt; removed
  *              ^                  |
@@ -68,7 +70,7 @@ public final class Outbox {
     private final int messageLimit;
     private Generation generation = new Generation(0, 0);
     private final SortedMap<Long, OutgoingMessage> unsettled = new TreeMap<>();
-    private final Map<EntityName, ReceiverQueue> queuesByReceiver = new HashMap<>();
+    private final Map<Object, ReceiverQueue> queuesByReceiver = new HashMap<>();
     /** The queues whose first message can be sent now. */
     private final Deque<ReceiverQueue> readyQueues = new ArrayDeque<>();
     /** The queues that are backing off after a failure, ordered by their retry time. */
@@ -157,7 +159,8 @@ public final class Outbox {
 
     /** Returns whether a message is waiting for a receiver that meets the condition. */
     public boolean hasReceiver(Predicate<EntityName> condition) {
-        return queuesByReceiver.keySet().stream().anyMatch(condition);
+        return queuesByReceiver.keySet().stream()
+                .anyMatch(id -> id instanceof EntityName receiver && condition.test(receiver));
     }
 
     private boolean fitsWithinLimit(List<OutgoingMessage> newMessages, int limitFactor) {
@@ -172,10 +175,10 @@ public final class Outbox {
     }
 
     private void enqueue(OutgoingMessage message) {
-        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        ReceiverQueue queue = queuesByReceiver.get(message.queueId());
         if (queue == null) {
             queue = new ReceiverQueue();
-            queuesByReceiver.put(message.to(), queue);
+            queuesByReceiver.put(message.queueId(), queue);
             readyQueues.add(queue);
         }
         queue.messages.add(message);
@@ -183,7 +186,7 @@ public final class Outbox {
 
     /** Removes a delivered message from its receiver's queue and makes the next message ready to send. */
     private void dequeue(OutgoingMessage message) {
-        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        ReceiverQueue queue = queuesByReceiver.get(message.queueId());
         if (queue == null || !queue.messages.remove(message)) {
             return;
         }
@@ -193,7 +196,7 @@ public final class Outbox {
         queue.probes = List.of();
         nextOverflowMillis = 0;
         if (queue.messages.isEmpty()) {
-            queuesByReceiver.remove(message.to());
+            queuesByReceiver.remove(message.queueId());
         } else {
             readyQueues.add(queue);
         }
@@ -230,7 +233,7 @@ public final class Outbox {
 
     /** Returns the key by which the receiver deduplicates a message. */
     public OutboxMessageKey deduplicationKeyOf(OutgoingMessage message, EntityName sender) {
-        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        ReceiverQueue queue = queuesByReceiver.get(message.queueId());
         return new OutboxMessageKey(
                 new OutboxMessageKey.Origin(sender, generation.id()),
                 message.number(),
@@ -246,26 +249,26 @@ public final class Outbox {
     /** Returns the message with the given number if it is in flight, and otherwise null. */
     public @Nullable OutgoingMessage findInFlight(long number) {
         OutgoingMessage message = unsettled.get(number);
-        ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.to());
+        ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.queueId());
         return queue != null && queue.isInFlight && queue.messages.getFirst().equals(message) ? message : null;
     }
 
     /** Returns the message with the given number if it is the next one for its receiver, and otherwise null. */
     public @Nullable OutgoingMessage findFirstInQueue(long number) {
         OutgoingMessage message = unsettled.get(number);
-        ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.to());
+        ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.queueId());
         return queue != null && queue.messages.getFirst().number() == number ? message : null;
     }
 
-    /** Returns the number of messages that wait behind the first one for a receiver. */
-    public int queuedBehindFirst(EntityName receiver) {
-        ReceiverQueue queue = queuesByReceiver.get(receiver);
+    /** Returns the number of messages that wait behind the first one for a message's receiver. */
+    public int queuedBehindFirst(OutgoingMessage message) {
+        ReceiverQueue queue = queuesByReceiver.get(message.queueId());
         return queue == null ? 0 : queue.messages.size() - 1;
     }
 
     /** Makes the first message for a receiver ready to send. Returns false if it was not backing off. */
     public boolean endBackoff(OutgoingMessage message) {
-        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        ReceiverQueue queue = queuesByReceiver.get(message.queueId());
         if (queue == null || !backingOffQueues.remove(queue)) {
             return false;
         }
@@ -287,7 +290,7 @@ public final class Outbox {
      * a duplicate.
      */
     public void onChallenge(OutgoingMessage message, long challengeToken) {
-        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        ReceiverQueue queue = queuesByReceiver.get(message.queueId());
         if (queue != null) {
             unscheduleQueue(queue);
             queue.challengeToken = challengeToken;
@@ -311,7 +314,7 @@ public final class Outbox {
      */
     public int onSendFailed(
             OutgoingMessage message, long nowNanos, double jitter, List<Long> probes, boolean isCausedByStore) {
-        ReceiverQueue queue = queuesByReceiver.get(message.to());
+        ReceiverQueue queue = queuesByReceiver.get(message.queueId());
         if (queue == null) {
             return 0;
         }
@@ -380,7 +383,7 @@ public final class Outbox {
         }
         for (FailedMessage failed : previous.failedMessages()) {
             OutgoingMessage message = unsettled.get(failed.number());
-            ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.to());
+            ReceiverQueue queue = message == null ? null : queuesByReceiver.get(message.queueId());
             if (queue != null) {
                 unscheduleQueue(queue);
                 queue.failures = failed.failures();

@@ -18,6 +18,7 @@ public final class DeliveryProgress {
     private final Map<String, UnansweredMessages> unanswered = new ConcurrentHashMap<>();
     private final Map<String, RetryState> retries = new ConcurrentHashMap<>();
     private final FailedAttempts failedAttempts = new FailedAttempts();
+    private final CallAttempts callAttempts = new CallAttempts();
     private final LongAdder unansweredOnNode;
 
     public DeliveryProgress(LongAdder unansweredOnNode) {
@@ -39,6 +40,10 @@ public final class DeliveryProgress {
 
     public FailedAttempts failedAttempts() {
         return failedAttempts;
+    }
+
+    CallAttempts callAttempts() {
+        return callAttempts;
     }
 
     void saveRetryState(String entityId, @Nullable RetryState state) {

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Sends the outbox messages of one entity instance until each is answered. It also sends settlement queries, which ask
+ * Sends the outbox messages and makes the stored calls of one entity instance until each is answered.
+ * It also sends settlement queries, which ask
  * the sender of a handled message whether it can be removed from the inbox. Replies arrive through the mailbox, and
  * a {@link ReplyTurn} runs their handlers. A message whose delivery or reply handler fails delays only the messages to
  * the same receiver. Not thread safe: the instance owns it.
@@ -266,7 +267,7 @@ public final class MessageRelay implements EntityFeature {
                 OutboxMessageKey key = outbox.deduplicationKeyOf(message, self());
                 send(message, key)
                         .whenComplete((reply, failure) ->
-                                mailbox.tell(new SendOutcome(message.number(), key.token(), reply, failure)));
+                                report(message, new SendOutcome(message.number(), key.token(), reply, failure)));
             }
             scheduleNextAttempt(outbox);
             publishUnanswered();
@@ -285,7 +286,17 @@ public final class MessageRelay implements EntityFeature {
         }
     }
 
+    /** Thread safe. A service responds on a thread of its own, like the work of a pipe. */
+    private void report(OutgoingMessage message, SendOutcome outcome) {
+        if (!message.isCall() || !typeContext.environment().tryRedirectPipeResult(outcome)) {
+            mailbox.tell(outcome);
+        }
+    }
+
     private CompletionStage<@Nullable Object> send(OutgoingMessage message, OutboxMessageKey key) {
+        if (message.isCall()) {
+            return progress.callAttempts().attempt(instance, message, key);
+        }
         OutboxController controller = instance.behavior().outboxController();
         String suspension = controller == null ? null : controller.checkSuspension();
         return suspension == null
@@ -399,7 +410,7 @@ public final class MessageRelay implements EntityFeature {
     /** Delays the next attempt of a message whose delivery or reply handler has failed. */
     void onDeliveryFailed(Outbox outbox, OutgoingMessage message, SendOutcome outcome, Throwable failure) {
         progress.failedAttempts()
-                .recordMessage(self(), message, outbox.queuedBehindFirst(message.to()), outcome.isAnswer(), failure);
+                .recordMessage(self(), message, outbox.queuedBehindFirst(message), outcome.isAnswer(), failure);
         boolean isCausedByStore = mailbox.isStoreFailure(failure);
         int failures = outbox.onSendFailed(
                 message,
@@ -412,7 +423,7 @@ public final class MessageRelay implements EntityFeature {
                     "Failed to deliver [{}] from {} to {}, or to handle the reply; retrying with " + "backoff: [{}]",
                     message.message().name(),
                     self(),
-                    message.to(),
+                    message.describeReceiver(),
                     RequestRejector.describeFailure(failure));
         }
     }

@@ -89,7 +89,7 @@ final class ReplyTurn extends Turn {
                 // Each is logged, because nothing else remains of the stored message.
                 LOG.warn(
                         "{} has rejected the message [{}] from {}: [{}]; {}",
-                        message.to(),
+                        message.describeReceiver(),
                         message.message().name(),
                         relay.self(),
                         reason,

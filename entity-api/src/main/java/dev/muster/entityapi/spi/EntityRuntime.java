@@ -33,6 +33,8 @@ public interface EntityRuntime<E extends Entity<E>> {
 
     void addRejectionHandler(Class<?> type, BiFunction<Object, RequestRejected, Effect<?>> handler);
 
+    void addService(Class<?> callType, CallService service);
+
     void setRequestCheck(BiConsumer<Object, RequestContext> check);
 
     void addStoredContextKeys(List<String> keys);
@@ -77,6 +79,8 @@ public interface EntityRuntime<E extends Entity<E>> {
 
     /** Attaches an outbox message to a write, which is identified by its list of events or its state. */
     void attachMessage(Object write, EntityRef<?> to, Object message);
+
+    void attachCall(Object write, EntityRef<?> self, Object call);
 
     void attachReminder(Object write, String name, long dueMillis, EntityRef<?> self, Object request);
 

@@ -1,5 +1,6 @@
 package dev.muster.workflows.runner;
 
+import dev.muster.entities.behavior.PipeCalls;
 import dev.muster.sharding.Persisted;
 import dev.muster.sharding.Request;
 import dev.muster.sharding.Workflow;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WorkflowReminders<P> {
     /** An attempt that takes longer than this counts as failed. If its result arrives later, it is still used. */
-    static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
+    static final Duration CALL_TIMEOUT = PipeCalls.CALL_TIMEOUT;
 
     /**
      * The minimum interval at which a workflow that waits for a signal wakes up, to detect that a new release has

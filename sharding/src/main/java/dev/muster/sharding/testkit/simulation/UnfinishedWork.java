@@ -173,7 +173,10 @@ public final class UnfinishedWork {
                     && !cluster.application().suspendedSenders().contains(SimulatedStore.entityOf(persistenceId))) {
                 outbox.unsettledMessages()
                         .forEach(message -> descriptions.add(label + " waits for "
-                                + message.to().type() + " [" + message.to().id() + "] to handle the outbox message "
+                                + (message.isCall()
+                                        ? "a service to answer the call "
+                                        : message.to().type() + " ["
+                                                + message.to().id() + "] to handle the outbox message ")
                                 + message.message().name() + " number " + message.number()));
             }
             for (Reminder reminder : reminders) {

@@ -94,6 +94,7 @@ class EnvelopeSerializerTest {
                             new EntityName("Purse", "b"),
                             new EncodedValue("add", Cbor.EMPTY),
                             "",
+                            true,
                             "00-a-b-01",
                             CONTEXT,
                             Extensions.NONE),
