@@ -88,12 +88,6 @@ final class BusyWrites {
         cluster.nodes().forEach(node -> flush(node, true));
     }
 
-    /** The same for keys that are not durable, which are flushed to all members. */
-    void requireReplicatedWhileWriting() {
-        awaitRound();
-        cluster.nodes().forEach(node -> flush(node, false));
-    }
-
     private void awaitRound() {
         writers.forEach((node, writer) -> {
             long enough = writer.completedSteps() + STEPS_PER_ROUND;
