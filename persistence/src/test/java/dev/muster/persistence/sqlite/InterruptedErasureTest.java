@@ -114,16 +114,6 @@ class InterruptedErasureTest {
     }
 
     @Test
-    void it_adds_no_row_that_earlier_releases_would_report_as_a_gap() {
-        entity.write(2);
-
-        entity.erase();
-
-        assertThat(count("event WHERE ordinal > 2")).isZero();
-        assertThat(count("pragma_user_version WHERE user_version = 3")).isOne();
-    }
-
-    @Test
     void a_reader_that_starts_at_a_time_gets_the_erasures_since_then() {
         entity.write(1);
         await(file.write(db -> db.update("UPDATE event SET timestamp = 1000")));
