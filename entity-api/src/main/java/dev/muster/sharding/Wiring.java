@@ -69,16 +69,20 @@ final class Wiring {
 
     static EntityEngine entities() {
         EntityEngine loaded = entities;
-        return loaded != null
-                ? loaded
-                : (entities = load("dev.muster.entities.behavior.BehaviorEngine", EntityEngine.class));
+        if (loaded == null) {
+            loaded = load("dev.muster.entities.behavior.BehaviorEngine", EntityEngine.class);
+            entities = loaded;
+        }
+        return loaded;
     }
 
     static WorkflowEngine workflows() {
         WorkflowEngine loaded = workflows;
-        return loaded != null
-                ? loaded
-                : (workflows = load("dev.muster.workflows.runner.RunnerEngine", WorkflowEngine.class));
+        if (loaded == null) {
+            loaded = load("dev.muster.workflows.runner.RunnerEngine", WorkflowEngine.class);
+            workflows = loaded;
+        }
+        return loaded;
     }
 
     static HostEngine hosts() {

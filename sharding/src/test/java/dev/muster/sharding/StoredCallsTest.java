@@ -112,17 +112,17 @@ class StoredCallsTest {
     static final class Voucher extends DurableEntity<Voucher, Integer> {
         record Redeem() implements Request<Voucher, Void> {}
 
-        record Charge(long cents) implements Request<Voucher, String> {}
+        record Debit(long cents) implements Request<Voucher, String> {}
 
         Voucher(Bank bank) {
             super(0);
-            onCall(Charge.class, (charge, key) -> bank.charge(key, charge.cents()));
+            onCall(Debit.class, (charge, key) -> bank.charge(key, charge.cents()));
             on(
                     Redeem.class,
-                    redeem -> save(1).thenCall(new Charge(1))
-                            .thenCall(new Charge(2))
+                    redeem -> save(1).thenCall(new Debit(1))
+                            .thenCall(new Debit(2))
                             .thenDone());
-            onReply(Charge.class, (charge, receipt) -> charge.cents() == 1 ? forget().thenDone() : done());
+            onReply(Debit.class, (charge, receipt) -> charge.cents() == 1 ? forget().thenDone() : done());
         }
     }
 

@@ -796,7 +796,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     }
 
     private void failRecovery(Throwable cause) {
-        UnreadableData data = storage.unreadableData();
+        UnreadableData data = findUnreadableData(cause);
         if (data != null && data.isFromNewerRelease()) {
             entities().restartTracker().setUnreadReason(entityId(), data.reason());
             entities().typeContext().rollout().unreadValues().reportStopped(entityId());
@@ -804,6 +804,11 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         } else {
             failStart(cause, data == null ? RequestObstacle.STORE_FAILED : RequestObstacle.ENTITY_BROKEN);
         }
+    }
+
+    private @Nullable UnreadableData findUnreadableData(Throwable cause) {
+        UnreadableData decoded = storage.unreadableData();
+        return decoded == null ? UnreadableData.ofFailedRead(cause) : decoded;
     }
 
     private void failStart(Throwable cause, RequestObstacle obstacle) {
@@ -814,7 +819,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         if (isFromUserCode) {
             ApplicationFailures.report(label(), cause);
         }
-        shard().unreadableEntities().onStartFailed(entityId(), storage.unreadableData());
+        shard().unreadableEntities().onStartFailed(entityId(), findUnreadableData(cause));
         entities().typeContext().environment().onEntityFailed(cause, ReplyTo.IGNORE);
         if (obstacle == RequestObstacle.STORE_FAILED
                 && (hasTellsAwaitingStore()

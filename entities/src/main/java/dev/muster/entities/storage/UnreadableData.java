@@ -1,5 +1,6 @@
 package dev.muster.entities.storage;
 
+import dev.muster.membership.wire.UnknownExtensionException;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.DecodeFailures;
 import dev.muster.entityapi.protocol.UnreadValues;
@@ -12,10 +13,11 @@ import org.jspecify.annotations.Nullable;
  * end by itself, so it is listed for the operator.
  *
  * @param state the stored state if that is what cannot be decoded; otherwise null
- * @param isFromNewerRelease whether a newer release can read it
+ * @param isFromNewerRelease whether a newer release of the application can read it
  */
 public record UnreadableData(String reason, @Nullable Cbor state, boolean isFromNewerRelease) {
     private static final int MAX_CAUSE_CHARS = 600;
+    private static final int MAX_CAUSES = 20;
 
     static UnreadableData of(Throwable failure) {
         return new UnreadableData(
@@ -23,6 +25,17 @@ public record UnreadableData(String reason, @Nullable Cbor state, boolean isFrom
                         + Unicode.abbreviate(DecodeFailures.describe(failure), MAX_CAUSE_CHARS),
                 null,
                 UnreadValues.isRefusal(failure));
+    }
+
+    /** Describes a failed read of the store if an unknown extension has caused it, and otherwise returns null. */
+    public static @Nullable UnreadableData ofFailedRead(Throwable failure) {
+        Throwable cause = failure;
+        for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
+            if (cause instanceof UnknownExtensionException) {
+                return new UnreadableData("this node cannot read the stored data: " + cause.getMessage(), null, false);
+            }
+        }
+        return null;
     }
 
     /** Describes the failure to decode a value from the durable state store. */

@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.routing;
 
+import dev.muster.membership.wire.UnknownExtensionException;
 import dev.muster.entities.delivery.DeliveryRecordCodec;
 import dev.muster.entities.delivery.FirstRecordFormat;
 import dev.muster.entities.delivery.WakeupEntries;
@@ -137,6 +138,11 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             Envelope envelope = read(in, bytes, manifest);
             in.expectEnd();
             return envelope;
+        } catch (UnknownExtensionException newer) {
+            counters.malformedFrames.increment();
+            NotSerializableException refusal = new NotSerializableException("refused a frame of kind [" + manifest + "]: " + newer.getMessage());
+            refusal.initCause(newer);
+            throw refusal;
         } catch (MalformedFrameException malformed) {
             counters.malformedFrames.increment();
             throw new NotSerializableException("malformed frame of kind [" + manifest + "], " + bytes.length
