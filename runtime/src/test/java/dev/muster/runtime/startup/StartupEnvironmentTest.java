@@ -16,8 +16,8 @@ class StartupEnvironmentTest {
         assertThatThrownBy(() ->
                         ReferenceConfCheck.requireAllModules(ConfigFactory.parseString("muster.cluster-name = \"\"")))
                 .isInstanceOf(StartFailure.class)
-                .hasMessageStartingWith("the default settings of muster-crdt, muster-membership, muster-persistence, "
-                        + "muster-sharding are missing; the tool that packed this program into one jar kept "
+                .hasMessageStartingWith("the default settings of muster-crdt, muster-entities, muster-membership, "
+                        + "muster-persistence, muster-sharding are missing; the tool that packed this program into one jar kept "
                         + "one reference.conf instead of all: configure it to append them")
                 .hasMessageContaining("AppendingTransformer");
     }
