@@ -78,11 +78,12 @@ public abstract class Entity<E extends Entity<E>> {
      * onReply(Charge.class, (charge, receipt) -> persist(new Paid(receipt)).thenDone());
      * }</pre>
      *
-     * <p>If the stage fails with {@link RequestRejected}, the call is rejected. Any other failure, anything that the function
-     * throws, and a stage that takes longer than a minute count as a failed attempt, which is retried with a backoff.
+     * <p>If the function throws {@link RequestRejected} or its stage fails with that, the call is rejected. Any other failure,
+     * a rejection whose outcome is unknown, and a stage that takes longer than a minute count as a failed attempt, which is
+     * retried with a backoff.
      *
      * @param type a request of this entity whose reply type is the service's result. It is stored and changed between
-     *     releases like an outbox message. Sending it to the entity is rejected
+     *     releases like an outbox message. It cannot be sent or scheduled
      * @param service starts an attempt. It receives the call, and an idempotency key that is the same for every attempt at
      *     this call and different for every other call; forward the key so that the service can detect duplicates. The
      *     function runs on the entity's thread and must not block; see {@link #onCallBlocking}. It must not use the state,
@@ -98,7 +99,7 @@ public abstract class Entity<E extends Entity<E>> {
 
     /**
      * Like {@link #onCall}, for a blocking client such as JDBC or Spring's {@code RestClient}. Each attempt runs on another
-     * thread, as described at {@link #pipeBlocking(Callable)}, and is interrupted after a minute.
+     * thread, as described at {@link #pipeBlocking(Callable)}, and is interrupted once it has run for a minute.
      */
     // Not final, because an existing subclass may already declare this method.
     protected <R, Q extends Request<E, R>> void onCallBlocking(Class<Q> type, BlockingCall<? super Q, R> service) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,7 @@ class StoredCallsTest {
     static final class Bank {
         final List<Attempt> attempts = new CopyOnWriteArrayList<>();
         Function<Attempt, CompletionStage<String>> answer = Attempt::outcome;
+        boolean isReplyHandlerBroken;
 
         record Attempt(String key, long cents, RequestContext context, CompletableFuture<String> outcome) {}
 
@@ -52,6 +54,10 @@ class StoredCallsTest {
         record PayAndThrow() implements Request<Till, Void> {}
 
         record CallUnregistered() implements Request<Till, Void> {}
+
+        record PayLater() implements Request<Till, Void> {}
+
+        record Notify() implements Request<Till, Void> {}
 
         record Close() implements Request<Till, Void> {}
 
@@ -84,11 +90,24 @@ class StoredCallsTest {
                 throw new IllegalStateException("changed its mind");
             });
             on(CallUnregistered.class, call -> persist().thenCall(new Notes()).thenDone());
+            on(
+                    PayLater.class,
+                    pay -> persist()
+                            .remind("pay", Duration.ofMinutes(5), new Charge(1))
+                            .thenDone());
+            on(
+                    Notify.class,
+                    notify -> persist()
+                            .thenSend(entity(Voucher.class, "v"), new Voucher.Redeem())
+                            .thenDone());
             on(Close.class, close -> forget().thenDone());
             on(Notes.class, notes -> reply(state()));
-            onReply(
-                    Charge.class,
-                    (charge, receipt) -> persist(new Noted(receipt)).thenDone());
+            onReply(Charge.class, (charge, receipt) -> {
+                if (bank.isReplyHandlerBroken) {
+                    throw new IllegalStateException("a bug");
+                }
+                return persist(new Noted(receipt)).thenDone();
+            });
             onReply(
                     ChargeBlocking.class,
                     (charge, receipt) -> persist(new Noted(receipt)).thenDone());
@@ -187,6 +206,7 @@ class StoredCallsTest {
         return List.of(
                 attempt -> failedFuture(new IOException("reset")),
                 attempt -> null,
+                attempt -> failedFuture(EntityException.of(FailureReason.KEY_REUSED, RequestOutcome.UNKNOWN, "reused")),
                 attempt -> {
                     throw new StackOverflowError();
                 },
@@ -236,9 +256,37 @@ class StoredCallsTest {
     }
 
     @Test
-    void a_call_cannot_be_sent_to_its_entity() {
-        assertThat(newKit().ask(new Till.Charge(5)).rejection().orElseThrow()).contains("store it with thenCall");
+    void a_call_can_be_neither_sent_nor_scheduled() {
+        assertThatThrownBy(() -> newKit().ask(new Till.Charge(5))).hasMessageContaining("store it with thenCall");
+        assertThatThrownBy(() -> newKit().ask(new Till.PayLater())).hasMessageContaining("store it with thenCall");
         assertThat(bank.attempts).isEmpty();
+    }
+
+    @Test
+    void a_failing_reply_handler_gets_the_same_answer_again() {
+        bank.answer = attempt -> completedFuture("receipt " + bank.attempts.size());
+        bank.isReplyHandlerBroken = true;
+        try (ClusterKit kit = ClusterKit.of(application(bank), 1)) {
+            kit.await(kit.entity(Till.class, "t").ask(pay(5L)));
+            kit.advance(Duration.ofHours(1));
+
+            bank.isReplyHandlerBroken = false;
+            kit.settle();
+
+            assertThat(kit.state(Till.class, "t")).isEqualTo(List.of("receipt 1"));
+            assertThat(bank.attempts).hasSize(1);
+        }
+    }
+
+    @Test
+    void calls_that_hang_do_not_hold_up_a_message() {
+        EntityKit<Till> kit = newKit();
+        kit.ask(new Till.Pay(Collections.nCopies(900, 5L)));
+
+        kit.ask(new Till.Notify());
+
+        assertThat(kit.sent()).hasSize(1);
+        assertThat(bank.attempts).hasSize(256);
     }
 
     @Test

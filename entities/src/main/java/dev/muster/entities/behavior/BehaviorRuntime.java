@@ -231,6 +231,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     @Override
     public void attachMessage(Object write, EntityRef<?> to, Object message) {
         OutboxTarget receiver = OutboxTarget.of(to);
+        behavior.handlers().requireNoCall(message);
         behavior.handlers().requireUnambiguousHandlers(message);
         attach(
                 write,
@@ -251,6 +252,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
 
     @Override
     public void attachReminder(Object write, String name, long dueMillis, EntityRef<?> self, Object request) {
+        behavior.handlers().requireNoCall(request);
         Reminder reminder = new Reminder(
                 requireValidName(name), dueMillis, OutboxTarget.of(self).encodeRequest(request), "");
         // A process stores its own context only once.
@@ -261,6 +263,7 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     @Override
     public void attachRecurringReminder(
             Object write, String name, String cron, ZoneId zone, EntityRef<?> self, Object request) {
+        behavior.handlers().requireNoCall(request);
         Instant now = now();
         Recurrence recurrence = Recurrence.fromCron(cron, zone, now);
         attach(

@@ -138,14 +138,25 @@ public final class HandlerRegistry {
     /** A call is a request of the entity, so that its protocol, its upcasts and the checks of releases cover it. */
     void addService(Class<?> callType, CallService service) {
         requireInConstructor(formatCall("onCall", callType));
-        addRequestHandler(
-                callType,
-                call -> new Effect.Reject<>(
-                        callType.getSimpleName() + " is a call that " + typeName
-                                + " makes to a service, so it cannot be sent or scheduled; store it with thenCall(...) in a handler"));
+        // A rejection would end a reminder or a message that an earlier release has stored with this record.
+        addRequestHandler(callType, call -> {
+            throw misusedCallError(call);
+        });
         ResponseHandlers handlers = getOrCreateResponseHandlers();
         handlers.services = handlers.services.isEmpty() ? new HashMap<>(2) : handlers.services;
         handlers.services.put(callType, service);
+    }
+
+    /** Throws {@link IllegalArgumentException} if a request that is about to be stored is one of this entity's calls. */
+    void requireNoCall(Object request) {
+        if (responseHandlers != null && responseHandlers.services.containsKey(request.getClass())) {
+            throw misusedCallError(request);
+        }
+    }
+
+    private IllegalArgumentException misusedCallError(Object call) {
+        return new IllegalArgumentException(call.getClass().getSimpleName() + " is a call that " + typeName
+                + " makes to a service, so it cannot be sent or scheduled; store it with thenCall(...) in a handler");
     }
 
     /** Returns the function that makes a call, or throws {@link IllegalArgumentException} if there is none. */

@@ -57,7 +57,7 @@ public final class Outbox {
      */
     static final int MAX_BYTES = 8 << 20;
 
-    /** The maximum number of messages that one entity has in flight at the same time. */
+    /** The maximum number of messages that one entity has in flight at the same time, and also of its calls. */
     private static final int MAX_IN_FLIGHT = 256;
 
     /** Work that is exempt from the limit is throttled once the outbox is this many times over it. */
@@ -71,13 +71,14 @@ public final class Outbox {
     private Generation generation = new Generation(0, 0);
     private final SortedMap<Long, OutgoingMessage> unsettled = new TreeMap<>();
     private final Map<Object, ReceiverQueue> queuesByReceiver = new HashMap<>();
-    /** The queues whose first message can be sent now. */
-    private final Deque<ReceiverQueue> readyQueues = new ArrayDeque<>();
+    /** Separate, so that a service that hangs does not hold up the messages to other entities. */
+    private final Lane messageLane = new Lane();
+
+    private final Lane callLane = new Lane();
     /** The queues that are backing off after a failure, ordered by their retry time. */
     private final PriorityQueue<ReceiverQueue> backingOffQueues =
             new PriorityQueue<>((left, right) -> Long.signum(left.retryAtNanos - right.retryAtNanos));
 
-    private int inFlightCount;
     private long totalBytes;
     /** The earliest time at which another write may exceed the overflow limit. Every reply resets it. */
     private long nextOverflowMillis;
@@ -87,11 +88,32 @@ public final class Outbox {
     /** The unsettled messages that are about to erase their receivers, or have done so. */
     private final Set<Long> erasingNumbers = new TreeSet<>();
 
+    private static final class Lane {
+        /** The queues whose first message can be sent now. */
+        private final Deque<ReceiverQueue> ready = new ArrayDeque<>(2);
+
+        private int inFlightCount;
+
+        void takeReady(List<OutgoingMessage> taken) {
+            while (!ready.isEmpty() && inFlightCount < MAX_IN_FLIGHT) {
+                ReceiverQueue queue = ready.remove();
+                queue.isInFlight = true;
+                inFlightCount++;
+                taken.add(queue.messages.getFirst());
+            }
+        }
+
+        int size() {
+            return ready.size() + inFlightCount;
+        }
+    }
+
     /**
      * The messages for one receiver. A queue is always ready, backing off or in flight, and is removed when it becomes
      * empty.
      */
     private static final class ReceiverQueue {
+        private final Lane lane;
         private final Deque<OutgoingMessage> messages = new ArrayDeque<>();
         private boolean isInFlight;
         private int failures;
@@ -99,6 +121,14 @@ public final class Outbox {
         private long challengeToken;
         /** The {@linkplain ErasureDeadlockProbes deadlock probes} that came with the last failure. */
         private List<Long> probes = List.of();
+
+        ReceiverQueue(Lane lane) {
+            this.lane = lane;
+        }
+
+        void makeReady() {
+            lane.ready.add(this);
+        }
     }
 
     Outbox(int messageLimit) {
@@ -130,7 +160,7 @@ public final class Outbox {
 
     /** Each queue is in exactly one state, and only an unsettled message can have a reply. */
     private boolean isConsistent() {
-        return readyQueues.size() + backingOffQueues.size() + inFlightCount == queuesByReceiver.size()
+        return messageLane.size() + callLane.size() + backingOffQueues.size() == queuesByReceiver.size()
                 && unansweredCount() >= queuesByReceiver.size();
     }
 
@@ -177,9 +207,9 @@ public final class Outbox {
     private void enqueue(OutgoingMessage message) {
         ReceiverQueue queue = queuesByReceiver.get(message.queueId());
         if (queue == null) {
-            queue = new ReceiverQueue();
+            queue = new ReceiverQueue(message.isCall() ? callLane : messageLane);
             queuesByReceiver.put(message.queueId(), queue);
-            readyQueues.add(queue);
+            queue.makeReady();
         }
         queue.messages.add(message);
     }
@@ -198,7 +228,7 @@ public final class Outbox {
         if (queue.messages.isEmpty()) {
             queuesByReceiver.remove(message.queueId());
         } else {
-            readyQueues.add(queue);
+            queue.makeReady();
         }
     }
 
@@ -206,9 +236,9 @@ public final class Outbox {
     private void unscheduleQueue(ReceiverQueue queue) {
         if (queue.isInFlight) {
             queue.isInFlight = false;
-            inFlightCount--;
+            queue.lane.inFlightCount--;
         } else if (!backingOffQueues.remove(queue)) {
-            readyQueues.remove(queue);
+            queue.lane.ready.remove(queue);
         }
     }
 
@@ -218,15 +248,11 @@ public final class Outbox {
      */
     public List<OutgoingMessage> takeMessagesToSend(long nowNanos) {
         while (!backingOffQueues.isEmpty() && nowNanos - backingOffQueues.element().retryAtNanos >= 0) {
-            readyQueues.add(backingOffQueues.remove());
+            backingOffQueues.remove().makeReady();
         }
         List<OutgoingMessage> taken = new ArrayList<>();
-        while (!readyQueues.isEmpty() && inFlightCount < MAX_IN_FLIGHT) {
-            ReceiverQueue queue = readyQueues.remove();
-            queue.isInFlight = true;
-            inFlightCount++;
-            taken.add(queue.messages.getFirst());
-        }
+        messageLane.takeReady(taken);
+        callLane.takeReady(taken);
         assert isConsistent();
         return taken;
     }
@@ -243,7 +269,12 @@ public final class Outbox {
     }
 
     public boolean hasMessagesInFlight() {
-        return inFlightCount > 0;
+        return messageLane.inFlightCount > 0 || hasCallsInFlight();
+    }
+
+    /** Any thread may call this; the result may be stale. */
+    public boolean hasCallsInFlight() {
+        return callLane.inFlightCount > 0;
     }
 
     /** Returns the message with the given number if it is in flight, and otherwise null. */
@@ -272,7 +303,7 @@ public final class Outbox {
         if (queue == null || !backingOffQueues.remove(queue)) {
             return false;
         }
-        readyQueues.add(queue);
+        queue.makeReady();
         return true;
     }
 
@@ -294,7 +325,7 @@ public final class Outbox {
         if (queue != null) {
             unscheduleQueue(queue);
             queue.challengeToken = challengeToken;
-            readyQueues.add(queue);
+            queue.makeReady();
         }
     }
 

@@ -62,6 +62,7 @@ public final class DeliveryProgress {
         setUnanswered(entityId, null);
         retries.remove(entityId);
         failedAttempts.remove(entityId);
+        callAttempts.removeSettled(entityId, null);
     }
 
     /** Removes all entities, because the shard has left this node. */

@@ -28,8 +28,14 @@ public final class FailedAttempts {
 
     private final Map<String, Map<String, OverdueItem>> itemsByEntity = new ConcurrentHashMap<>();
 
+    /** An operator needs the idempotency key of a call to look it up at the service. */
     void recordMessage(
-            EntityName sender, OutgoingMessage message, int queuedBehind, boolean isAnswered, Throwable cause) {
+            EntityName sender,
+            OutgoingMessage message,
+            @Nullable String callKey,
+            int queuedBehind,
+            boolean isAnswered,
+            Throwable cause) {
         OverdueItem previous = find(sender.id(), OverdueItem.keyOf(null, message.number()));
         put(new OverdueItem(
                 sender,
@@ -40,7 +46,7 @@ public final class FailedAttempts {
                 previous == null ? 1 : previous.attempts() + 1,
                 queuedBehind,
                 isAnswered || (previous != null && previous.isAnswered()),
-                describe(cause)));
+                (callKey == null ? "" : "the call with the idempotency key " + callKey + ": ") + describe(cause)));
     }
 
     void recordReminder(EntityName entity, Reminder reminder, Throwable cause) {

@@ -233,9 +233,10 @@ public final class MessageRelay implements EntityFeature {
         removeResolvedFailures();
     }
 
-    /** Stops listing the messages and reminders that are no longer pending as overdue. */
+    /** Forgets the attempts at the messages, calls and reminders that are no longer pending. */
     private void removeResolvedFailures() {
         progress.failedAttempts().removeResolved(mailbox.entityId(), tracker);
+        progress.callAttempts().removeSettled(mailbox.entityId(), tracker.outbox());
     }
 
     /** Hands the delivery progress to the next instance. */
@@ -348,9 +349,20 @@ public final class MessageRelay implements EntityFeature {
     @Override
     public boolean needs(Need need) {
         Outbox outbox = tracker.outbox();
+        if (need == Need.HAND_OFF_DELAY) {
+            return outbox != null && outbox.hasCallsInFlight() && mayAwaitCalls();
+        }
         Inbox inbox = tracker.inbox();
         return need == Need.RESIDENCE
                 && ((outbox != null && outbox.hasMessagesInFlight()) || (inbox != null && inbox.hasQueriesInFlight()));
+    }
+
+    /** The next owner would repeat a running call. A move waits only briefly, because that holds up the whole shard. */
+    private boolean mayAwaitCalls() {
+        long limitNanos = mailbox.shard().servesOnlyRequests()
+                ? typeContext.settings().stopDeadline().toNanos()
+                : mailbox.shard().graceNanos();
+        return mailbox.shard().isStopping() && mailbox.shard().stoppingForNanos() < limitNanos;
     }
 
     /**
@@ -409,8 +421,11 @@ public final class MessageRelay implements EntityFeature {
 
     /** Delays the next attempt of a message whose delivery or reply handler has failed. */
     void onDeliveryFailed(Outbox outbox, OutgoingMessage message, SendOutcome outcome, Throwable failure) {
+        String callKey =
+                message.isCall() ? CallAttempts.idempotencyKeyOf(outbox.deduplicationKeyOf(message, self())) : null;
         progress.failedAttempts()
-                .recordMessage(self(), message, outbox.queuedBehindFirst(message), outcome.isAnswer(), failure);
+                .recordMessage(
+                        self(), message, callKey, outbox.queuedBehindFirst(message), outcome.isAnswer(), failure);
         boolean isCausedByStore = mailbox.isStoreFailure(failure);
         int failures = outbox.onSendFailed(
                 message,

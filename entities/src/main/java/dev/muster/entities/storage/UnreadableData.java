@@ -1,10 +1,10 @@
 package dev.muster.entities.storage;
 
-import dev.muster.membership.wire.UnknownExtensionException;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.DecodeFailures;
 import dev.muster.entityapi.protocol.UnreadValues;
 import dev.muster.membership.wire.Unicode;
+import dev.muster.membership.wire.UnknownExtensionException;
 import dev.muster.sharding.UnserializableMessage;
 import org.jspecify.annotations.Nullable;
 

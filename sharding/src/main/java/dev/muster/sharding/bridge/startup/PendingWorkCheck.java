@@ -272,7 +272,9 @@ final class PendingWorkCheck {
         String senderType = origin.sender().type();
         String receiverType = message.to().type();
         EncodedValue request = message.message();
-        String description = origin.sender() + " has an unanswered message " + request.name() + " to " + message.to();
+        String description = message.isCall()
+                ? origin.sender() + " has an unanswered call " + request.name() + " (its handler must be an onCall)"
+                : origin.sender() + " has an unanswered message " + request.name() + " to " + message.to();
         if (droppedTypes.contains(senderType)) {
             return isHandled(origin, message)
                     ? Optional.empty()

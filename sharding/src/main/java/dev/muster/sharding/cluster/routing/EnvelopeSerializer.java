@@ -1,6 +1,5 @@
 package dev.muster.sharding.cluster.routing;
 
-import dev.muster.membership.wire.UnknownExtensionException;
 import dev.muster.entities.delivery.DeliveryRecordCodec;
 import dev.muster.entities.delivery.FirstRecordFormat;
 import dev.muster.entities.delivery.WakeupEntries;
@@ -17,6 +16,7 @@ import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
 import dev.muster.membership.wire.MalformedFrameException;
+import dev.muster.membership.wire.UnknownExtensionException;
 import dev.muster.sharding.cluster.placement.ShardId;
 import dev.muster.sharding.cluster.placement.StoreAccessReport;
 import dev.muster.sharding.cluster.placement.UnreadShardReport;
@@ -140,7 +140,8 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             return envelope;
         } catch (UnknownExtensionException newer) {
             counters.malformedFrames.increment();
-            NotSerializableException refusal = new NotSerializableException("refused a frame of kind [" + manifest + "]: " + newer.getMessage());
+            NotSerializableException refusal =
+                    new NotSerializableException("refused a frame of kind [" + manifest + "]: " + newer.getMessage());
             refusal.initCause(newer);
             throw refusal;
         } catch (MalformedFrameException malformed) {

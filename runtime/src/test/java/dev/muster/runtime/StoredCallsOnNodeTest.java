@@ -1,0 +1,75 @@
+package dev.muster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Request;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("extended")
+@Tag("real-time")
+class StoredCallsOnNodeTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private final AtomicInteger attempts = new AtomicInteger();
+    private final CompletableFuture<String> receipt = new CompletableFuture<>();
+
+    @TempDir
+    Path data;
+
+    static final class Invoice extends DurableEntity<Invoice, String> {
+        record Pay() implements Request<Invoice, Void> {}
+
+        record Get() implements Request<Invoice, String> {}
+
+        record Charge() implements Request<Invoice, String> {}
+
+        Invoice(AtomicInteger attempts, CompletableFuture<String> receipt) {
+            super("open");
+            onCallBlocking(Charge.class, (charge, key) -> {
+                attempts.incrementAndGet();
+                return receipt.get();
+            });
+            on(Pay.class, pay -> save("paying").thenCall(new Charge()).thenDone());
+            on(Get.class, get -> reply(state()));
+            onReply(Charge.class, (charge, text) -> save(text).thenDone());
+        }
+    }
+
+    @Test
+    void a_stop_waits_for_a_running_call_and_stores_its_reply() {
+        Node first = start();
+        first.entity(Invoice.class, "i").await(new Invoice.Pay());
+        await().atMost(PATIENCE).until(() -> attempts.get() == 1);
+
+        CompletableFuture<Void> stop = CompletableFuture.runAsync(first::close, task -> new Thread(task).start());
+        await().atMost(PATIENCE).until(() -> !first.readiness().faults().isEmpty());
+        await().during(Duration.ofSeconds(1)).atMost(PATIENCE).until(() -> !stop.isDone());
+        receipt.complete("paid");
+        assertThat(stop).succeedsWithin(PATIENCE);
+
+        try (Node second = start()) {
+            assertThat(second.entity(Invoice.class, "i").await(new Invoice.Get()))
+                    .isEqualTo("paid");
+        }
+        assertThat(attempts).hasValue(1);
+    }
+
+    private Node start() {
+        return Node.named("invoices")
+                .profile(Profile.LAN)
+                .host("127.0.0.1")
+                .port(0)
+                .shards(4)
+                .data(data)
+                .entity(Invoice.class, () -> new Invoice(attempts, receipt))
+                .start();
+    }
+}
