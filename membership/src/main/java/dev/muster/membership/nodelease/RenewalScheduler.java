@@ -2,8 +2,6 @@ package dev.muster.membership.nodelease;
 
 import dev.muster.membership.NodeId;
 import dev.muster.membership.downing.DowningSettings;
-import dev.muster.membership.rules.DowningRule;
-import dev.muster.membership.rules.PlantedFaults;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -17,12 +15,10 @@ import org.jspecify.annotations.Nullable;
  * safety does not depend on it. Not thread safe.
  */
 public final class RenewalScheduler {
-
     private final NodeId self;
     private final LeaseHolder holder;
     private final LeasePolls polls;
     private final Announcements announcements;
-    private final PlantedFaults faults;
     private final long leaseDurationNanos;
     private final long intervalNanos;
     /** The members that have not been sent the latest renewal yet. */
@@ -36,15 +32,9 @@ public final class RenewalScheduler {
     private boolean isUrgent;
 
     public RenewalScheduler(
-            NodeId self,
-            DowningSettings settings,
-            LeaseHolder holder,
-            LeasePolls polls,
-            PlantedFaults faults,
-            long nowNanos) {
+            NodeId self, DowningSettings settings, LeaseHolder holder, LeasePolls polls, long nowNanos) {
         this.self = self;
         this.holder = holder;
-        this.faults = faults;
         this.leaseDurationNanos = settings.lease().toNanos();
         this.intervalNanos = settings.renewInterval().toNanos();
         this.polls = polls;
@@ -114,9 +104,7 @@ public final class RenewalScheduler {
     private void sendToQuorum(
             long nowNanos, LeaseMessage.Renew renewal, SortedSet<NodeId> members, LeaseOutputs outputs) {
         boolean wasRecentlyRenewed = holder.expiryNanos() - nowNanos > leaseDurationNanos - 2 * intervalNanos;
-        boolean isRoutine = !isUrgent
-                && renewal.claims().isEmpty()
-                && (wasRecentlyRenewed || faults.disables(DowningRule.ASK_THE_REST));
+        boolean isRoutine = !isUrgent && renewal.claims().isEmpty() && wasRecentlyRenewed;
         // One silent member would delay every second renewal.
         silentMembers.retainAll(members);
         boolean maySkipMembers = isRoutine && silentMembers.isEmpty();
@@ -156,10 +144,7 @@ public final class RenewalScheduler {
         long sentNanos = nextRenewalNanos - intervalNanos;
         boolean lacksQuorum = sentNanos + leaseDurationNanos - holder.expiryNanos() > 0;
         LeaseMessage.Renew renewal = latestRenewal;
-        if (renewal != null
-                && lacksQuorum
-                && nowNanos - sentNanos >= intervalNanos / 3
-                && !faults.disables(DowningRule.ASK_THE_REST)) {
+        if (renewal != null && lacksQuorum && nowNanos - sentNanos >= intervalNanos / 3) {
             skippedMembers.forEach(node -> outputs.send(node, renewal));
             skippedMembers.clear();
         }

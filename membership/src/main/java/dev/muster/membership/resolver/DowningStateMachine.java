@@ -127,7 +127,7 @@ public final class DowningStateMachine {
                 self, deadMembers, exitHints, recordedVoters, confirmation, settings, faults, nowNanos);
         this.polls = new LeasePolls(
                 self, settings, holder, grantor, recordedVoters, confirmation, deadMembers, faults, nowNanos);
-        this.renewals = new RenewalScheduler(self, settings, holder, polls, faults, nowNanos);
+        this.renewals = new RenewalScheduler(self, settings, holder, polls, nowNanos);
         this.candidates = new DowningCandidates(self, settings, faults, nowNanos);
         this.leaseless = new LeaselessMembers(settings.lease().toNanos());
         this.externalLease = new ExternalLease(settings.strategy());
@@ -277,7 +277,6 @@ public final class DowningStateMachine {
                     onVote(nowNanos, from, vote);
                 }
             } else if (message instanceof LeaseMessage.RecordUpdate update) {
-
                 applyRecord(nowNanos, update.record(), outputs);
             } else {
                 throw new AssertionError("unhandled " + message);

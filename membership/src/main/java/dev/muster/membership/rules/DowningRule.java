@@ -54,8 +54,6 @@ public enum DowningRule implements PlantedFaults.Rule {
     LEASELESS_MEMBERS_GO,
     /** A decision lists its victims in sorted order, regardless of the order in which they were detected. */
     SORTED_VICTIMS,
-    /** A renewal that gets no quorum from its first recipients is also sent to the remaining members. */
-    ASK_THE_REST,
     /**
      * A small cluster renews directly, and counts quorums after every message. Disabling this rule is safe, and lets
      * small simulations exercise the behavior of large clusters.

@@ -153,7 +153,6 @@ class DowningSimulationTest {
                 "LATE_VOTES_COUNT",
                 "LATE_NODES_WAIT",
                 "LEASELESS_MEMBERS_GO",
-                "ASK_THE_REST",
                 "SMALL_CLUSTERS_RENEW_DIRECTLY"
             })
     void the_simulation_detects_each_disabled_rule(DowningRule rule) {

@@ -22,7 +22,7 @@ class LargeClusterTest {
     @Test
     @Tag("slow")
     void an_idle_node_among_fifty_sends_fewer_than_30_messages_per_second() {
-        DowningWorld world = world(50, NONE);
+        DowningWorld world = world(50);
         world.network.runFor(15 * SECOND);
         long before = world.network.deliveredCount();
 
@@ -36,19 +36,18 @@ class LargeClusterTest {
     @Test
     @Tag("slow")
     void no_node_loses_its_lease_when_a_fifth_of_all_messages_is_lost() {
-        assertThat(lapsesUnderLoss(NODES, NONE)).isZero();
+        assertThat(lapsesUnderLoss(NODES)).isZero();
     }
 
     @Test
     @Tag("slow")
-    void leases_of_a_small_cluster_lapse_under_loss_if_renewals_never_go_to_the_remaining_members() {
-        assertThat(lapsesUnderLoss(8, NONE)).isZero();
-        assertThat(lapsesUnderLoss(8, EnumSet.of(DowningRule.ASK_THE_REST))).isPositive();
+    void no_node_that_renews_directly_loses_its_lease_when_a_fifth_of_all_messages_is_lost() {
+        assertThat(lapsesUnderLoss(8)).isZero();
     }
 
     @Test
     void the_smallest_majority_keeps_its_leases_in_a_partition_and_removes_the_others() {
-        DowningWorld world = world(NONE);
+        DowningWorld world = world(NODES);
         // Spread out the minority, because a simulated node monitors only the next nine addresses.
         List<SimulatedDowningNode> few = IntStream.range(0, NODES / 2 - 1)
                 .mapToObj(index -> world.runningNodes().get(2 * index))
@@ -70,8 +69,8 @@ class LargeClusterTest {
         return side.stream().allMatch(node -> Long.bitCount(node.daemon.gossip().members()) == side.size());
     }
 
-    private static long lapsesUnderLoss(int nodes, Set<DowningRule> off) {
-        DowningWorld world = world(nodes, off);
+    private static long lapsesUnderLoss(int nodes) {
+        DowningWorld world = world(nodes);
         world.network.setFaults(world.network.defaultLinkFaults().withLoss(0.2));
         return lapses(world, world.runningNodes(), 5);
     }
@@ -91,11 +90,7 @@ class LargeClusterTest {
     }
 
     /** Returns a simulated cluster in which all nodes are up and hold leases. */
-    private static DowningWorld world(Set<DowningRule> off) {
-        return world(NODES, off);
-    }
-
-    private static DowningWorld world(int nodes, Set<DowningRule> off) {
+    private static DowningWorld world(int nodes) {
         DowningRunPlan plan = new DowningRunPlan(
                 nodes,
                 0,
@@ -108,8 +103,7 @@ class LargeClusterTest {
                 AddressFaults.NONE,
                 new FaultPlan(List.of()),
                 SECOND);
-        DowningWorld world = new DowningWorld(1, plan, off, SwimDetector::new);
-
+        DowningWorld world = new DowningWorld(1, plan, NONE, SwimDetector::new);
         world.network.runUntil(2 * SECOND);
         return world;
     }
