@@ -16,7 +16,6 @@ import java.util.TreeMap;
  * that it has observed.
  */
 sealed interface CounterContent {
-
     int PLAIN = 0;
     int TOTAL = 1;
     int RESET = 2;

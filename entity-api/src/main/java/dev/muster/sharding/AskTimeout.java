@@ -38,7 +38,6 @@ public final class AskTimeout extends EntityException {
             String shard,
             @Nullable String owner,
             String progress) {
-
         private String toMessage() {
             return entity + " did not answer " + request + " within " + timeout.toMillis() + " ms; shard " + shard
                     + (owner == null ? ", owner unknown" : " is on " + owner)

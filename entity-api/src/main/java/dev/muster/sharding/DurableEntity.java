@@ -30,7 +30,6 @@ import java.util.function.Function;
  */
 @StoresState
 public abstract class DurableEntity<E extends DurableEntity<E, S>, S> extends Entity<E> {
-
     /**
      * Creates an entity with the given initial state.
      *

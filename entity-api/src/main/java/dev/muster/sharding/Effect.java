@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("unused") // R ties a handler's effect to the reply type of its request.
 public sealed interface Effect<R> {
-
     /** Replies with {@code value} and leaves the state unchanged. Created by {@link Entity#reply}. */
     record Reply<R>(R value) implements Effect<R> {}
 

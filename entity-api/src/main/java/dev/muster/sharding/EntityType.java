@@ -12,7 +12,6 @@ import java.util.function.Supplier;
  * @param settings the timeouts, limits, passivation and snapshot settings of the type
  */
 public record EntityType<E extends Entity<E>>(Class<E> type, Supplier<E> factory, EntitySettings settings) {
-
     /** Returns an entity type with the {@linkplain EntitySettings#defaults() default settings}. */
     public static <E extends Entity<E>> EntityType<E> of(Class<E> type, Supplier<E> factory) {
         return new EntityType<>(type, factory, EntitySettings.defaults());

@@ -37,7 +37,6 @@ import java.util.function.Function;
  * @param <V> the type of the events: a record, or a sealed interface of records
  */
 public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, S, V> extends Entity<E> {
-
     /**
      * Creates an entity with the given initial state.
      *

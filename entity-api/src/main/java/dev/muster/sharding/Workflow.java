@@ -770,7 +770,6 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
 
     /** Gives the {@link WorkflowRuntime} access to this workflow's protected and package-private members. */
     private final class RunnerHost implements WorkflowHost<W, P> {
-
         @Override
         public EntityRef<W> self() {
             return Workflow.this.self();

@@ -103,7 +103,6 @@ public final class EntityContext<E extends Entity<E>> {
      * itself reads them at once. Writes in {@code thenRun}, in {@code onActivate} and on other threads are not held.
      */
     public ReplicatedData replicated() {
-
         return reach("replicated()").replicated();
     }
 

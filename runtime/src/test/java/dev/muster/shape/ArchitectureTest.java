@@ -40,7 +40,6 @@ import org.slf4j.LoggerFactory;
 /** Checks the dependency and purity rules across all modules with ArchUnit. */
 @Tag("extended")
 class ArchitectureTest {
-
     static final JavaClasses MUSTER = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
             .importPackages("dev.muster");

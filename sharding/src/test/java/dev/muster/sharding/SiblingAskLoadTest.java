@@ -96,7 +96,6 @@ class SiblingAskLoadTest {
 
         @Override
         protected void onActivate() {
-
             if (test.nodeByEntity.put(id(), node) != null) {
                 test.faults.add(id() + " is active twice");
             }
@@ -183,7 +182,6 @@ class SiblingAskLoadTest {
     }
 
     private void requireConsistent() {
-
         assertThat(faults).isEmpty();
         patiently()
                 .untilAsserted(() -> assertThat(nextByEntity.values().stream()

@@ -27,7 +27,6 @@ record LogRecord(
         DurableKeyPrefixes prefixes,
         List<Part> parts,
         Extensions extensions) {
-
     private static final long NO_SENDER = 0;
 
     /**

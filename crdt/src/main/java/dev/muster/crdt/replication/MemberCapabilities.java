@@ -11,7 +11,6 @@ import java.util.Collection;
  * @param expiringPrefixes the prefixes of the keys that the member has configured to expire
  */
 public record MemberCapabilities(DurableKeyPrefixes durablePrefixes, ExpiringPrefixes expiringPrefixes) {
-
     /** The capabilities assumed for a member during the short time before its roles are known. */
     static final MemberCapabilities PRESUMED = new MemberCapabilities(DurableKeyPrefixes.NONE, ExpiringPrefixes.NONE);
 

@@ -21,7 +21,6 @@ record CronExpression(
         ParsedField months,
         ParsedField daysOfWeek,
         boolean requiresBothDayFields) {
-
     /**
      * Parses a single expression or several alternatives. Alternatives are an extension of crontab(5), and are written
      * either as {@code 0 6 * * * || 30 7 * * *} or field by field, as {@code 0|30 6|7 * * *}.

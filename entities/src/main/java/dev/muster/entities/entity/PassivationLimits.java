@@ -14,7 +14,6 @@ import dev.muster.sharding.Remember;
  * @param halfLifeNanos the time after which a use counts half, for {@link EvictionOrder#LEAST_FREQUENTLY_USED}
  */
 public record PassivationLimits(long idleNanos, int capacity, EvictionOrder order, long halfLifeNanos) {
-
     /**
      * Derives the limits from an entity type's settings. Remembered entities are never evicted, because they rely on
      * their timers to keep running.

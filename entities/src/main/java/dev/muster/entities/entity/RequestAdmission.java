@@ -161,7 +161,6 @@ public final class RequestAdmission {
             delivery.replyTo()
                     .replyEncoded(FailureCodec.refused(key.token() | OutboxMessageKey.REFUSAL_BIT, rejection.reason()));
         } else if (refusal instanceof BehaviorOutput.Reject rejection) {
-
             newTurn(delivery, request, instance).reject(request, rejection);
         }
         return refusal == null;

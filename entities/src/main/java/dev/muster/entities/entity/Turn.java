@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * or has to wait. Not thread safe.
  */
 public class Turn {
-
     /** The delay before an input is tried again when its result cannot be stored yet. A rollout takes minutes. */
     private static final Duration ROLLOUT_DELAY = Duration.ofSeconds(5);
 

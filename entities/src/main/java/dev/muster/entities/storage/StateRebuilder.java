@@ -64,7 +64,6 @@ public final class StateRebuilder {
     }
 
     private StateRebuilder(TypeStorage type, RecoveryPlan plan, Supplier<EntityBehavior> behaviorFactory) {
-
         this.plan = plan;
         this.behavior = behaviorFactory.get();
         this.behaviorFactory = behaviorFactory;

@@ -13,7 +13,6 @@ import java.util.Date;
  */
 @SuppressWarnings("JavaUtilDate") // Existing classes use it.
 record DateConverter(Class<?> type) implements Converter {
-
     static boolean appliesTo(Class<?> type) {
         return Date.class.isAssignableFrom(type) && type.getName().startsWith("java.");
     }

@@ -30,7 +30,6 @@ import java.util.stream.Stream;
  * mask or validate a value. Thread safe.
  */
 final class UnusedAnnotations {
-
     /** These are honored on every class, or do not affect the meaning of JSON. */
     private static final Set<String> ACCEPTED = Set.of(
             "JsonIgnore",

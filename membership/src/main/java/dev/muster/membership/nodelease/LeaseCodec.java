@@ -21,7 +21,6 @@ import java.util.List;
  */
 @Pure
 public final class LeaseCodec {
-
     private static final int MIN_ENTRY_BYTES = 12;
     private static final int MAX_ROSTER_SIZE = 4096;
     private static final int RENEW = 1;

@@ -342,7 +342,6 @@ public final class ClusterRecordUpdater {
     }
 
     public void retainMembers(Collection<NodeId> members) {
-
         evicted.retainAll(members);
     }
 }

@@ -174,7 +174,6 @@ public final class PacketCodec {
     }
 
     private static MemberState readState(FrameReader frame) {
-
         NodeId node = frame.readNode();
         long startTimeMillis = frame.readVarintAtMost(Long.MAX_VALUE);
         long incarnation = frame.readVarintAtMost(MAX_INCARNATION);

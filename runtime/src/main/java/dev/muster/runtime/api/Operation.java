@@ -31,7 +31,6 @@ record Operation(
         ApiProblem.Effects effects,
         Map<String, Integer> rejectionStatuses,
         boolean isRepeatableWait) {
-
     static Operation of(Api.Exposure exposure, RequestJson json, Map<String, Integer> rejectionStatuses) {
         if (exposure.isQuery() && json.replyShape() == ValueShape.Scalar.VOID) {
             throw new IllegalArgumentException(json.name() + " of " + json.typeName()

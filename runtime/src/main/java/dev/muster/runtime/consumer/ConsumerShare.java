@@ -672,7 +672,6 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
     }
 
     private Position position() {
-
         return isReaderOpen()
                 ? requireReader().position(isHeld, phase == Phase.HANDLING)
                 : state().withHeld(isHeld).toPosition();

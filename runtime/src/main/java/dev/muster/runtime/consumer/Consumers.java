@@ -39,7 +39,6 @@ import org.slf4j.Logger;
  * are active on this node, and aggregates the shares' status reports into metrics. Thread safe.
  */
 public final class Consumers implements NodeFeature {
-
     private static final Logger LOG = OneLineLogger.of(Consumers.class);
     /** A report older than this is ignored, because its share is idle or no longer on this node. */
     private static final Duration REPORT_EXPIRY = Duration.ofSeconds(30);

@@ -13,7 +13,6 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Checks a deletion of events against all consumers of an entity type (ADR 95). Thread safe. */
 final class TypeReaders implements DeletionHold.Readers {
-
     private final ConsumerHost host;
     private final List<AttachedConsumer<?>> consumers;
     private final Map<ShareId, ShareInspector> inspectors = new ConcurrentHashMap<>();

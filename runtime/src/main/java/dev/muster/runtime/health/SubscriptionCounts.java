@@ -18,7 +18,6 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  */
 public record SubscriptionCounts(
         Map<String, Long> subscribers, Map<String, Long> sources, Map<String, Long> gaps, long failedPolls) {
-
     /** Reads the totals in constant time. */
     public static SubscriptionCounts read(ClassicActorSystemProvider system) {
         Subscriptions subscriptions = Subscriptions.of(system);

@@ -27,7 +27,6 @@ public record OverloadCounts(
         long handedBackRequests,
         long senderPauses,
         Map<String, Long> waitingTells) {
-
     /** Reads the counts in constant time. */
     public static OverloadCounts read(ClassicActorSystemProvider system) {
         MemoryBudget budget = MemoryBudget.of(system);

@@ -449,7 +449,6 @@ public final class NodeStartup {
     }
 
     private void startWebServer() {
-
         try {
             components.pages().start();
         } catch (IOException e) {

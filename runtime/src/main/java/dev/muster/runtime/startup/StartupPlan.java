@@ -65,7 +65,6 @@ public record StartupPlan(
         ProtocolTable protocol,
         NodeStore store,
         @Nullable CheckedStore checkedStore) {
-
     /** Creates the plan of a node that hosts all of its types. */
     public static StartupPlan create(
             Map<String, Object> builderSettings,

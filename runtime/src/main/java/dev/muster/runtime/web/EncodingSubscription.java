@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * on one thread at a time.
  */
 final class EncodingSubscription implements Flow.Subscriber<Object>, Flow.Subscription {
-
     private static final long MIN_RETRY_MILLIS = 500;
     private static final long MAX_RETRY_MILLIS = 3000;
     private static final int RETRY_FACTOR_AFTER_FAILURE = 30;

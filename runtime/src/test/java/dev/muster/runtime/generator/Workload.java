@@ -286,7 +286,6 @@ final class Workload {
         if (failure instanceof RequestRejected) {
             model.onRejection(input, message);
         } else if (failure instanceof NotOwner || failure instanceof Overloaded) {
-
             if (message.contains("its outbox has") || message.contains("its inbox has")) {
                 model.count(input.erases() ? RarePath.ASK_BLOCKED_BY_ERASURE : RarePath.ASK_BLOCKED_BY_FULL_OUTBOX);
             }

@@ -33,7 +33,6 @@ record StubbedRef<E extends Entity<E>>(
         SimulatedCluster cluster,
         @Nullable RequestContext context)
         implements EntityRef<E>, OutboxTarget {
-
     @Override
     public EntityName entityName() {
         return new EntityName(WireNames.nameOf(type), id);

@@ -101,7 +101,6 @@ public final class FailureCodec {
     public static @Nullable String decodeCode(Cbor value) {
         byte[] bytes = value.bytes();
         if (bytes.length <= CODE_OFFSET || (bytes[0] != CODED && bytes[0] != CODED_AND_APPLIED)) {
-
             return null;
         }
         int length = Byte.toUnsignedInt(bytes[1]);

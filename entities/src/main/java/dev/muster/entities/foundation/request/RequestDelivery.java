@@ -39,7 +39,6 @@ public record RequestDelivery(
         @Nullable EntityName sender,
         int senderStay,
         Extensions skipped) {
-
     public static final int NO_STAY = 0;
 
     /** Fits into the room that a frame has beside the largest request. */

@@ -21,7 +21,6 @@ public record RequestFailure(
         String message,
         @Nullable InboxNotice notice,
         @Nullable String code) {
-
     public RequestFailure(FailureReason reason, RequestOutcome outcome, String message, @Nullable InboxNotice notice) {
         this(reason, outcome, message, notice, null);
     }

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * context. Replies that 439c92586 has stored lack the sender, so a request that is known to come from no entity has a mark.
  */
 public final class RequestFingerprint {
-
     /** The principal of a request from Java code, and the context of one whose reply 439c92586 has stored. */
     public static final long UNKNOWN = 0;
 

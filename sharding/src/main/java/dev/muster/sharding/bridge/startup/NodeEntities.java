@@ -58,7 +58,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Assembles the entity types of a real node. {@link Sharding} documents the methods. Thread safe. */
 public final class NodeEntities implements HostedEntities {
-
     private final ProtocolTable protocol;
     private final Map<Class<?>, EntityRegion> regions;
     private final ShardingStats counters;

@@ -9,7 +9,6 @@ import java.util.regex.Pattern;
 
 /** The cluster roles with which a member advertises the messages that it accepts. */
 public final class MessageRoles {
-
     private static final String LIMIT_PREFIX = MembershipView.INTERNAL_ROLE_PREFIX + "takes:";
     private static final Pattern LIMIT_PATTERN = Pattern.compile(LIMIT_PREFIX + "([0-9]{1,9})");
 

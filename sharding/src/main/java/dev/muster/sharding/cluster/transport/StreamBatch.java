@@ -25,7 +25,6 @@ public record StreamBatch(
         Cbor items,
         long round)
         implements Envelope {
-
     /** Creates a batch of the first round. */
     public StreamBatch(
             NodeId from,

@@ -439,7 +439,6 @@ final class SimulatedDowningNode implements SimulatedDowningHandler {
 
     @Override
     public void onSend(DowningOutput.Send output) {
-
         byte[] bytes = CODEC.encode(new LeaseCodec.Packet(world.nodeTable.nodeId(nodeIndex), output.message()));
         world.network.send(
                 name,
