@@ -37,6 +37,9 @@ class FullStopIT {
     /** What an old node reports on a locked store. */
     private static final String LOCKED_OUT = "Cannot cast java.lang.String to ";
 
+    /** What it reports instead once a current node has written the release contract, which old nodes read first. */
+    private static final String CONTRACT_REPLACED = "reading the release contract from the store";
+
     /** No node knows the address of another. */
     static final class WithoutSeeds implements NodeSetup {
         @Override
@@ -127,7 +130,7 @@ class FullStopIT {
         first.stop();
         second.restart(Release.present());
 
-        requireRefused(cluster, first, Release.of(Path.of(FormerMuster.PREVIOUS)), LOCKED_OUT);
+        requireRefused(cluster, first, Release.of(Path.of(FormerMuster.PREVIOUS)), CONTRACT_REPLACED);
         first.restart(Release.present());
         Audit.requireValid(cluster, first, history);
     }
@@ -219,13 +222,13 @@ class FullStopIT {
         @Test
         @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.WITH_POSTGRESQL)
         void the_release_with_postgresql_is_locked_out(Cluster cluster) {
-            requireRefusals(cluster, LOCKED_OUT);
+            requireRefusals(cluster, CONTRACT_REPLACED);
         }
 
         @Test
         @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.WITH_VIEWS)
         void the_release_with_views_is_locked_out(Cluster cluster) {
-            requireRefusals(cluster, LOCKED_OUT);
+            requireRefusals(cluster, CONTRACT_REPLACED);
         }
 
         @Test
