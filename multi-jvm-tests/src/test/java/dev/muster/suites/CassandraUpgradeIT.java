@@ -6,6 +6,7 @@ import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.cql.SimpleStatement;
 import com.typesafe.config.ConfigFactory;
 import dev.muster.cassandra.SharedCassandraServer;
+import dev.muster.persistence.cassandra.SchemaCommand;
 import dev.muster.runtime.Node;
 import dev.muster.suites.WorkInFlight.Repeats;
 import dev.muster.testkit.Cluster;
@@ -28,7 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The current code opens keyspaces that former releases created. Only the former release may create tables, so these
- * tests fail if the current code needs a schema change.
+ * tests fail if the current code needs a schema change. Only the oldest release lacks a table, which
+ * {@code ctl schema --apply} adds.
  */
 @Tag("slow")
 class CassandraUpgradeIT {
@@ -78,7 +80,11 @@ class CassandraUpgradeIT {
             setup = Ledgers.class,
             release = FormerMuster.OLDEST,
             jvmFlags = KEYSPACE + "from_oldest")
-    void reads_all_data_in_a_keyspace_of_the_oldest_release(Cluster cluster) throws IOException {
+    void reads_all_data_in_a_keyspace_of_the_oldest_release(Cluster cluster) throws IOException, InterruptedException {
+        cluster.awaitAllUp();
+        String server = SharedCassandraServer.findOrStart().address();
+        SchemaCommand.run(List.of("--apply", "--servers", server, "--keyspace", "from_oldest"));
+
         requireOpensWhole(cluster);
     }
 

@@ -1,15 +1,18 @@
 package dev.muster.suites;
 
 import dev.muster.harness.WorkDirectory;
+import dev.muster.testkit.Cluster;
 import dev.muster.testkit.classpath.ClassPath;
 import dev.muster.testkit.classpath.ClassPathOverlay;
 import dev.muster.testkit.classpath.ContentHash;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -152,5 +155,15 @@ final class FormerMuster {
         return new String(source, StandardCharsets.UTF_8)
                 .replace(PROTOBUF_IMPORT, SHADED_PROTOBUF_IMPORT)
                 .getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Takes the upgrade step for {@link #OLDEST}, which leaves its journal readable for everybody. */
+    static void makeJournalPrivate(Cluster cluster) throws IOException {
+        try (DirectoryStream<Path> files =
+                Files.newDirectoryStream(cluster.folder().resolve("data"), "journal.db*")) {
+            for (Path file : files) {
+                Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+            }
+        }
     }
 }

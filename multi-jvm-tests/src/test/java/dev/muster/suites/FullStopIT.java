@@ -14,10 +14,7 @@ import dev.muster.testkit.NodeSetup;
 import dev.muster.testkit.Release;
 import dev.muster.testkit.history.History;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -202,13 +199,7 @@ class FullStopIT {
         @Test
         @ClusterTest(nodes = 2, entities = Counter.class, release = FormerMuster.OLDEST)
         void the_oldest_release_is_refused_by_members(Cluster cluster) throws IOException {
-            // This release leaves the journal readable for everybody, which a current node refuses first.
-            try (DirectoryStream<Path> files =
-                    Files.newDirectoryStream(cluster.folder().resolve("data"), "journal.db*")) {
-                for (Path file : files) {
-                    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
-                }
-            }
+            FormerMuster.makeJournalPrivate(cluster);
 
             requireRefusals(cluster, REFUSED);
         }

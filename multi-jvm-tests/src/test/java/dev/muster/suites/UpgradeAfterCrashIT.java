@@ -47,7 +47,9 @@ class UpgradeAfterCrashIT {
 
     @Test
     @ClusterTest(nodes = 3, entities = Counter.class, release = FormerMuster.OLDEST)
-    void the_store_of_the_oldest_release_opens(Cluster cluster) {
+    void the_store_of_the_oldest_release_opens(Cluster cluster) throws IOException {
+        FormerMuster.makeJournalPrivate(cluster);
+
         requireCounted(cluster);
     }
 
