@@ -33,7 +33,7 @@ public record RememberedEntities(
         this(entityType, added, removed, List.of(), Extensions.NONE);
     }
 
-    /** Returns a record that adds IDs, of which some are marked. */
+    /** Returns a change that adds {@code ids} to the list and marks the subset {@code marked}. */
     public static RememberedEntities adding(
             String entityType, Set<String> ids, Set<String> marked, Extensions skipped) {
         return new RememberedEntities(entityType, List.copyOf(ids), List.of(), List.copyOf(marked), skipped);

@@ -38,7 +38,7 @@ record FillPosition(
     private static final String EXTENSIONS_MARK = "@";
     private static final int EXTENSIONS_VERSION = 1;
 
-    /** The number of {@code codes}, followed by each. A reader that skips it only computes the rows again. */
+    /** The tag of the extension that holds a count and then the code hashes. Skipping it only recomputes the rows. */
     private static final int CODES_TAG = 1;
 
     private static final int MAX_CODE_BYTES = 256;

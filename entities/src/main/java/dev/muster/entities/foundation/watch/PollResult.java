@@ -35,7 +35,7 @@ public record PollResult(
 
     private static final int VERSION = 2;
 
-    /** The only tag of an entry's extensions. Those of the whole result are the reply's. */
+    /** The tag of the extension that holds the request context of an entry. */
     private static final int CONTEXT = 1;
 
     /** The reasons in the order of their codes, which start at 1 and must never change. */
