@@ -62,6 +62,8 @@ class UpgradeGuardTest {
     void an_old_node_among_the_seeds_does_not_keep_a_node_from_joining_current_members() {
         try (Node current = builder().start()) {
             answerWithVersion(OLD_VERSION);
+            // The probes of an old node are unreadable, so it never counts as a member to join through.
+            stopActor("muster-swim");
             stopActor("muster-formation");
 
             try (Node joiner = builder()
