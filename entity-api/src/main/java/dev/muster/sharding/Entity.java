@@ -401,8 +401,7 @@ public abstract class Entity<E extends Entity<E>> {
      * through a move, a restart or an outage of the store, and the function then runs on the instance that has stopped.
      * If a move or a stop cannot wait any longer, the pipe fails with an {@link EntityException} whose outcome is
      * {@link RequestOutcome#UNKNOWN}. The result is lost if the node fails. If the work must complete, store it
-     * with {@link Persisted#thenCall} or {@link Persisted#thenSend} instead. If {@link #onActivate} reaches the same call of
-     * {@code pipe}, the earlier results of that call are dropped.
+     * with {@link Persisted#thenCall} or {@link Persisted#thenSend} instead.
      *
      * @param stage the operation, such as an HTTP call or an ask to another entity
      * @param request converts the stage's value to a request; it runs on the entity's thread
@@ -422,7 +421,36 @@ public abstract class Entity<E extends Entity<E>> {
             Function<? super T, ? extends Request<E, ?>> request,
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
         Objects.requireNonNull(stage, "the stage of a pipe must not be null");
-        runtime.pipe(stage, request, onFailure);
+        runtime.pipe(null, stage, request, onFailure);
+    }
+
+    /**
+     * Like {@link #pipe(CompletionStage, Function)}, with a key that works like that of a {@linkplain #timers timer}. The
+     * pipe replaces an earlier one with the same key, and it ends when the entity restarts or moves. The outcome of a pipe
+     * that was replaced or has ended is dropped, but its work is not canceled.
+     *
+     * <pre>{@code
+     * protected void onActivate() {
+     *     pipe("prices", catalog.fetchPrices(), PricesLoaded::new);
+     * }
+     * }</pre>
+     *
+     * @param key shared with {@code pipeBlocking}, but not with timers
+     */
+    // Not final, because an existing subclass may already declare this method.
+    protected <T> void pipe(String key, CompletionStage<T> stage, Function<? super T, ? extends Request<E, ?>> request) {
+        pipe(key, stage, request, Entity::rethrow);
+    }
+
+    /** Like {@link #pipe(String, CompletionStage, Function)}, but also converts a failure of the stage into a request. */
+    protected <T> void pipe(
+            String key,
+            CompletionStage<T> stage,
+            Function<? super T, ? extends Request<E, ?>> request,
+            Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
+        Objects.requireNonNull(key, "the key of a pipe must not be null");
+        Objects.requireNonNull(stage, "the stage of a pipe must not be null");
+        runtime.pipe(key, stage, request, onFailure);
     }
 
     /**
@@ -468,7 +496,31 @@ public abstract class Entity<E extends Entity<E>> {
             Function<? super T, ? extends Request<E, ?>> request,
             Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
         Objects.requireNonNull(work, "the work of pipeBlocking must not be null");
-        runtime.pipeBlocking(work, request, onFailure);
+        runtime.pipeBlocking(null, work, request, onFailure);
+    }
+
+    /** Like {@link #pipeBlocking(Callable)}, with a {@linkplain #pipe(String, CompletionStage, Function) key}. */
+    protected void pipeBlocking(String key, Callable<? extends Request<E, ?>> work) {
+        pipeBlocking(key, work, request -> request);
+    }
+
+    /** Like {@link #pipeBlocking(Callable, Function)}, with a {@linkplain #pipe(String, CompletionStage, Function) key}. */
+    protected <T> void pipeBlocking(String key, Callable<T> work, Function<? super T, ? extends Request<E, ?>> request) {
+        pipeBlocking(key, work, request, Entity::rethrow);
+    }
+
+    /**
+     * Like {@link #pipeBlocking(Callable, Function, Function)}, with a
+     * {@linkplain #pipe(String, CompletionStage, Function) key}.
+     */
+    protected <T> void pipeBlocking(
+            String key,
+            Callable<T> work,
+            Function<? super T, ? extends Request<E, ?>> request,
+            Function<? super Throwable, ? extends Request<E, ?>> onFailure) {
+        Objects.requireNonNull(key, "the key of a pipe must not be null");
+        Objects.requireNonNull(work, "the work of pipeBlocking must not be null");
+        runtime.pipeBlocking(key, work, request, onFailure);
     }
 
     private static <E extends Entity<E>> Request<E, ?> rethrow(Throwable failure) {

@@ -137,15 +137,20 @@ public final class ReplyArchive {
         }
         long cutoffMillis = cutoffMillis();
         ArchiveLookup result = ArchiveLookup.NEW_KEY;
+        StoredReply latest = null;
         for (long number : findSegments(key)) {
             Map<String, StoredReply> segment = Objects.requireNonNull(segments.get(number));
             StoredReply reply = segment.get(key.text());
             if (reply != null && reply.repliedAtMillis() >= cutoffMillis) {
-                return ArchiveLookup.of(reply);
+                latest = reply; // A start mark may have been archived before the reply that replaces it.
+                continue;
             }
             boolean isLateRetry =
                     reply != null && key.firstTriedMillis() <= reply.key().firstTriedMillis();
             result = isLateRetry || segment.isEmpty() ? ArchiveLookup.FORGOTTEN : result;
+        }
+        if (latest != null) {
+            return ArchiveLookup.of(latest);
         }
         return !result.mayHaveRun() && index().countKeysSince(cutoffMillis) >= ReplyRetention.MAX_ARCHIVED_KEYS
                 ? ArchiveLookup.FULL

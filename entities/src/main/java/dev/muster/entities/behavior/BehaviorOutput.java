@@ -59,8 +59,16 @@ public sealed interface BehaviorOutput {
         return value instanceof BehaviorOutput output ? output : new Reply(value);
     }
 
-    /** Adds the current request to a queue, from which the entity replies to it later. */
-    record DeferReply(DeferredReplyQueue replies) implements BehaviorOutput {}
+    /**
+     * Adds the current request to a queue, from which the entity replies to it later.
+     *
+     * @param isMarked whether a write stores the request's {@linkplain FailureCodec#startMark start mark} first
+     */
+    record DeferReply(DeferredReplyQueue replies, boolean isMarked) implements BehaviorOutput {
+        public DeferReply(DeferredReplyQueue replies) {
+            this(replies, false);
+        }
+    }
 
     /**
      * Reports that user code threw. The host fails the current request and restarts the entity from its stored state.
@@ -131,12 +139,12 @@ public sealed interface BehaviorOutput {
      * {@link EntityBehavior#receivePiped}.
      *
      * @param onFailure converts a failure to a request; null if the entity starts the work again by itself
-     * @param site the {@linkplain PipeSites call} that has started the pipe; 0 if the entity starts the work again by itself
+     * @param key null unless the pipe replaces the one with the same key, and ends with its instance
      */
-    record Pipe(Consumer<PipeSink> source, @Nullable Function<? super Throwable, ?> onFailure, long site)
+    record Pipe(Consumer<PipeSink> source, @Nullable Function<? super Throwable, ?> onFailure, @Nullable String key)
             implements BehaviorOutput {
         public Pipe(Consumer<PipeSink> source) {
-            this(source, null, 0);
+            this(source, null, null);
         }
     }
 

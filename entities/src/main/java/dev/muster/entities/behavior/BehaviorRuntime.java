@@ -201,9 +201,12 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
 
     @Override
     public <T> void pipe(
-            CompletionStage<T> stage, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure) {
+            @Nullable String key,
+            CompletionStage<T> stage,
+            Function<? super T, ?> request,
+            Function<? super Throwable, ?> onFailure) {
         addOutput(new BehaviorOutput.Pipe(
-                pipe -> stage.whenComplete(forwardToPipe(pipe, request, onFailure)), onFailure, siteOf(request)));
+                pipe -> stage.whenComplete(forwardToPipe(pipe, request, onFailure)), onFailure, key));
         if (!(stage instanceof PendingAsk)) { // Any other stage may be running already.
             behavior.sideEffects().markActedOutside();
         }
@@ -211,16 +214,11 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
 
     @Override
     public <T> void pipeBlocking(
-            Callable<T> work, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure) {
+            @Nullable String key, Callable<T> work, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure) {
         addOutput(new BehaviorOutput.Pipe(
                 pipe -> PipeCalls.startBlocking(pipe, "", work, forwardToPipe(pipe, request, onFailure)),
                 onFailure,
-                siteOf(work)));
-    }
-
-    /** A workflow or a consumer restarts all of its work together. */
-    private long siteOf(Object function) {
-        return behavior.resumesOwnWork() ? 0 : PipeSites.find(function);
+                key));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.muster.entities.behavior;
 
+import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.delivery.DeferredOutboxReply;
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.delivery.DeliveryEntry.EvictionWatermark;
@@ -240,17 +241,17 @@ public final class DeliveryTracker {
         applyEvents.run();
         List<StoredReply> answered = List.of();
         BehaviorOutput reply = storedReplyRequestType() == null ? null : behavior.computeReplyBeforeWrite();
-        // A deferred reply is stored with a later write.
-        boolean isDeferred = reply instanceof BehaviorOutput.DeferReply;
+        // A deferred reply is stored with a later write. It then replaces the start mark, if there is one.
+        boolean isDeferred = reply instanceof BehaviorOutput.DeferReply deferral && !deferral.isMarked();
         if (reply != null && !isDeferred && currentInput instanceof IdempotentRequest idempotent) {
-            EncodedReply answer = toStoredReply(idempotent.request(), reply);
+            EncodedReply answer = toStoredReply(idempotent.key(), idempotent.request(), reply);
             answered = List.of(new StoredReply(
                     idempotent.key(),
                     WireNames.nameOf(idempotent.request()),
                     Math.max(nowMillis, clock.latestMillis()),
                     answer));
         } else if (reply != null && !isDeferred && currentInput instanceof KeyedMessage keyedMessage) {
-            EncodedReply answer = toStoredReply(keyedMessage.request(), reply);
+            EncodedReply answer = toStoredReply(keyedMessage.key(), keyedMessage.request(), reply);
             entries.add(
                     0,
                     new HandledMessage(
@@ -400,7 +401,10 @@ public final class DeliveryTracker {
         return currentInput instanceof OutgoingMessage message ? message.number() : 0;
     }
 
-    private EncodedReply toStoredReply(Class<?> request, BehaviorOutput output) {
+    private EncodedReply toStoredReply(DeliveryKey key, Class<?> request, BehaviorOutput output) {
+        if (output instanceof BehaviorOutput.DeferReply) {
+            return FailureCodec.startMark(key);
+        }
         if (output instanceof BehaviorOutput.Reject reject) {
             return reject.toReply();
         }
@@ -469,11 +473,6 @@ public final class DeliveryTracker {
     public void startNewGeneration(Instant now) {
         long micros = now.plus(MAX_CLOCK_SKEW).toEpochMilli() * MICROS_PER_MILLI;
         restore(new DeliveryRecord(0, List.of(), List.of(new EvictionWatermark(micros))));
-    }
-
-    /** See {@link DeliveryState#restartPipes}. */
-    public void restartPipes(long site) {
-        getOrCreateState().restartPipes(site);
     }
 
     /** See {@link DeliveryState#endPipeEpoch}. */

@@ -561,6 +561,10 @@ public final class EntityBehavior {
         if (effect instanceof BehaviorOutput.Reply || effect instanceof BehaviorOutput.Reject) {
             return storeBefore(effect);
         }
+        // A copy of this request must never start the work again. A workflow or a consumer stores its own progress.
+        if (effect instanceof BehaviorOutput.DeferReply deferral && sideEffects.hasStartedPipe() && !resumesOwnWork()) {
+            return storeBefore(new BehaviorOutput.DeferReply(deferral.replies(), true));
+        }
         return effects;
     }
 
@@ -769,6 +773,11 @@ public final class EntityBehavior {
     /** Replaces the next state with the state as it will be read back from the store. */
     private void replacePendingState(Object next) {
         pendingWrite = requirePendingWrite().withNextState(next);
+    }
+
+    /** Stops counting a pipe as pending, because a later one with the same key has replaced it. */
+    public void onPipeReplaced() {
+        pendingPipes--;
     }
 
     /** Counts a pipe as pending again, because handling its result was postponed and will be retried. */

@@ -112,6 +112,11 @@ public final class SideEffectCollector {
         hasStartedWrite = true;
     }
 
+    /** Returns whether the running code has started a pipe. */
+    boolean hasStartedPipe() {
+        return outputs != null && PendingWrite.countPipes(outputs) > 0;
+    }
+
     /** Records that the code has started work that discarding its outputs would not undo, such as an awaited ask. */
     public void markActedOutside() {
         hasActedOutside = true;

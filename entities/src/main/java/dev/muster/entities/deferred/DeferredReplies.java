@@ -60,7 +60,7 @@ public final class DeferredReplies implements EntityFeature {
             if (delivery.key() == null) {
                 asks.add(deferral.replies(), delivery, request.requestType(), request.hasStartedWork());
             } else {
-                parked.add(deferral.replies(), delivery, request.requestType());
+                parked.add(deferral, delivery, request.requestType());
             }
             rejectCallersAtDeadline(deferral.replies());
         }
@@ -129,7 +129,8 @@ public final class DeferredReplies implements EntityFeature {
     @Override
     public boolean needs(Need need) {
         return switch (need) {
-            case RECENT_USE, SUBSCRIPTION, EVICTION, SAME_INSTANCE -> false;
+            case RECENT_USE, SUBSCRIPTION, EVICTION -> false;
+            case SAME_INSTANCE -> parked.hasMarked();
             case REPLY -> asks.hasPending() || parked.isAwaited();
             case RESIDENCE -> parked.isAwaited();
             case HAND_OFF_DELAY -> parked.shouldAwaitPipe();

@@ -1,5 +1,7 @@
 package dev.muster.entities.deferred;
 
+import dev.muster.entities.delivery.StoredReplies;
+import java.util.Objects;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeferredReplyQueue;
 import dev.muster.entities.behavior.DeliveryTracker;
@@ -28,7 +30,6 @@ import dev.muster.entities.keyed.KeyedRequests.Original;
 import dev.muster.entities.keyed.ParkedRequest;
 import dev.muster.entities.keyed.RecentOutcomes;
 import dev.muster.entities.keyed.UnstoredReplies;
-import dev.muster.entities.pipe.PipesAndTimers;
 import dev.muster.entityapi.codec.WireNames;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -49,6 +50,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A reply is sent once it is both <em>released</em>, because the code that gave it has succeeded, and stored. It is
  * stored with the write of the handler that gave it. If there is no such write, as in {@code thenRun}, the activation
  * starts one before its next input. From then on the delivery state answers further copies.
+ *
+ * <p>A request whose handler has started a pipe is <em>marked</em>: its {@linkplain FailureCodec#startMark start mark} is
+ * stored before it is parked. If it ends here without a reply, its next copy gets that mark instead of running the
+ * handler. Any other request has only waited, so its next copy is handled anew.
  *
  * <p>Not thread safe, except for {@link #isAwaited}: the instance owns it.
  */
@@ -73,6 +78,7 @@ final class ParkedRequests {
     private final Map<Parked, @Nullable Object> requeued = new LinkedHashMap<>();
 
     private long lastCopyNanos;
+    private int markedCount;
 
     /** When an erasure first had to wait for a call; null if none has. */
     private @Nullable Long erasureBlockedNanos;
@@ -83,29 +89,29 @@ final class ParkedRequests {
         this.typeContext = typeContext;
     }
 
+    boolean hasMarked() {
+        return markedCount > 0;
+    }
+
     private boolean isCallRunning() {
-        PipesAndTimers pipes = mailbox.findFeature(PipesAndTimers.class);
-        return pipes != null && pipes.hasParkedCall();
+        return hasMarked() && behavior.hasPendingPipes();
     }
 
-    /** The next owner would repeat the call. The wait is short, because it holds up the whole shard. */
+    /** A move would leave the outcome of a marked request unknown. Thread safe; the result may be stale. */
     boolean shouldAwaitPipe() {
-        PipesAndTimers pipes = mailbox.findFeature(PipesAndTimers.class);
         return mailbox.shard().isStopping()
-                && pipes != null
-                && pipes.hasStartedParkedPipe()
-                && behavior.hasPendingPipes()
-                && isAwaited()
-                && mailbox.shard().stoppingForNanos() < mailbox.shard().graceNanos();
+                && isCallRunning()
+                && mailbox.shard().stoppingForNanos() < typeContext.settings().stopDeadline().toNanos();
     }
 
-    void add(DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType) {
-        queue.addKeyed(register(new Parked(Original.of(delivery, requestType), queue), delivery));
+    void add(BehaviorOutput.DeferReply deferral, RequestDelivery delivery, Class<?> requestType) {
+        Parked parked = new Parked(Original.of(delivery, requestType), deferral.replies(), deferral.isMarked());
+        deferral.replies().addKeyed(register(parked, delivery));
     }
 
     /** Parks a request with the reply that an earlier instance gave, so that the next write stores it. */
     void resume(UnstoredReplies.Entry unstored, RequestDelivery delivery) {
-        Parked parked = register(new Parked(unstored.original(), new DeferredReplyQueue()), delivery);
+        Parked parked = register(new Parked(unstored.original(), new DeferredReplyQueue(), false), delivery);
         parked.setReply(null, unstored.reply());
         parked.release();
     }
@@ -122,6 +128,7 @@ final class ParkedRequests {
                     .failOverloaded();
         }
         bySource.put(parked.original.id().source(), parked);
+        markedCount += parked.isMarked ? 1 : 0;
         parked.join(delivery);
         return parked;
     }
@@ -194,7 +201,7 @@ final class ParkedRequests {
                     replies.add(new StoredReply(
                             key,
                             WireNames.nameOf(parked.original.requestType()),
-                            mailbox.platform().currentTimeMillis(),
+                            replyTimeOf(key, tracker),
                             reply));
                 } else if (parked.original.key() instanceof OutboxMessageKey key) {
                     messages.add(new HandledMessage(key.origin(), key.number(), reply));
@@ -207,23 +214,20 @@ final class ParkedRequests {
         }
     }
 
+    /** The archive tells the replies to one key apart by their times, so a reply has to be later than its start mark. */
+    private long replyTimeOf(IdempotencyKey key, DeliveryTracker tracker) {
+        StoredReplies stored = tracker.replies();
+        StoredReply mark = stored == null ? null : stored.find(key);
+        return Math.max(mailbox.platform().latestMillis(), mark == null ? 0 : mark.repliedAtMillis() + 1);
+    }
+
     /**
-     * Sends the replies that the erasing handler has given, because an erased entity stores nothing. While a call is
-     * running, the other requests fail with an unknown outcome, because the new entity would repeat their work.
+     * Sends the replies that the erasing handler has given, because an erased entity stores nothing. The other marked
+     * requests get their marks, because the erasure has dropped their pipes.
      */
     void onErased() {
         answered.stream().filter(parked -> parked.isReleased).toList().forEach(Parked::sendReply);
-        if (isCallRunning()) {
-            String text =
-                    mailbox.label() + " was erased while a call for this request was running; its outcome is unknown";
-            for (Parked parked : List.copyOf(bySource.values())) {
-                // An outbox resends a message until it is answered.
-                parked.failForGood(
-                        parked.original.key() instanceof OutboxMessageKey
-                                ? FailureCodec.rejected(FailureCodec.RECEIVER_ERASED, text, true)
-                                : EncodedReply.failure(ReplyStatus.ENTITY_FAILED, text));
-            }
-        }
+        bySource.values().stream().filter(parked -> parked.isMarked).toList().forEach(Parked::sendStartMark);
     }
 
     /** Returns an action for each unreleased reply, which sends it unless its request has got another one by then. */
@@ -251,34 +255,16 @@ final class ParkedRequests {
         return id == null ? turn.input() : id;
     }
 
-    /**
-     * Returns the requests to their senders for a retry, because the instance is stopping. While a call is unfinished, one
-     * with an idempotency key fails instead, because the next instance would repeat the call. That failure becomes its reply.
-     */
+    /** Returns the requests to their senders for a retry, because the instance is stopping. */
     void close() {
-        answered.stream()
-                .filter(parked -> parked.isReleased)
-                .forEach(given -> given.keepForNextInstance(given.encodeReply()));
-        PipesAndTimers pipes = mailbox.findFeature(PipesAndTimers.class);
-        if (pipes != null && pipes.hasUnfinishedParkedCall() && !behavior.resumesOwnWork()) {
-            EncodedReply failure = EncodedReply.failure(
-                    ReplyStatus.ENTITY_FAILED,
-                    mailbox.label()
-                            + " stopped while a call for this request was running; its outcome is unknown, and the"
-                            + " request does not run again under this key");
-            for (Parked parked : List.copyOf(bySource.values())) {
-                if (parked.original.key() instanceof IdempotencyKey && !parked.isReleased) {
-                    parked.keepForNextInstance(failure);
-                    parked.failForGood(failure);
-                }
-            }
-        }
+        answered.stream().filter(parked -> parked.isReleased).forEach(Parked::keepForNextInstance);
         List.copyOf(bySource.values()).forEach(parked -> parked.returnForRetry(ReturnCause.STOPPED));
     }
 
     private final class Parked implements DeferredReplyQueue.Caller, ParkedRequest {
         private final Original original;
         private final DeferredReplyQueue queue;
+        private final boolean isMarked;
 
         /** Empty once the request has ended. */
         private final Deque<RequestDelivery> copies = new ArrayDeque<>(2);
@@ -296,7 +282,8 @@ final class ParkedRequests {
         /** Whether the sender has discarded this message. Its reply must not replace a later one in the inbox. */
         private boolean isSuperseded;
 
-        Parked(Original original, DeferredReplyQueue queue) {
+        Parked(Original original, DeferredReplyQueue queue, boolean isMarked) {
+            this.isMarked = isMarked;
             this.original = original;
             this.queue = queue;
         }
@@ -415,14 +402,15 @@ final class ParkedRequests {
             };
         }
 
-        void keepForNextInstance(EncodedReply reply) {
+        void keepForNextInstance() {
             mailbox.shard()
                     .unstoredReplies()
                     .add(new UnstoredReplies.Entry(
-                            original, reply, copies.getLast().withReplyTo(ReplyTo.IGNORE)));
+                            original, encodeReply(), copies.getLast().withReplyTo(ReplyTo.IGNORE)));
         }
 
-        void failForGood(EncodedReply failure) {
+        void sendStartMark() {
+            EncodedReply failure = FailureCodec.startMark(Objects.requireNonNull(original.key()));
             mailbox.shareOutcome(copies.getLast(), original.requestType(), failure)
                     .makeFinal();
             send(failure);
@@ -472,7 +460,9 @@ final class ParkedRequests {
         }
 
         private List<RequestDelivery> end() {
-            bySource.remove(original.id().source(), this);
+            if (bySource.remove(original.id().source(), this) && isMarked) {
+                markedCount--;
+            }
             answered.remove(this);
             requeued.remove(this);
             queue.removeKeyed(this);

@@ -216,9 +216,6 @@ public sealed interface DeliveryEntry {
     /** Makes the results of all earlier instances' pipes obsolete, because the entity was erased. */
     record PipeEpoch(long number) implements DeliveryEntry {}
 
-    /** Makes the results of earlier instances' pipes from one call site obsolete; see {@link RestartedPipes}. */
-    record PipeRestarted(long site, long mark) implements DeliveryEntry {}
-
     /**
      * Adds, changes or removes one of the {@link WaitingRequests}.
      *

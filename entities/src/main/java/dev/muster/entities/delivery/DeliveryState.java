@@ -12,7 +12,6 @@ import dev.muster.entities.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
-import dev.muster.entities.foundation.request.RequestDelivery.PipeSite;
 import dev.muster.entities.foundation.request.SettlementQueryKey;
 import dev.muster.membership.threads.ClockRange;
 import dev.muster.membership.wire.Extensions;
@@ -51,7 +50,6 @@ public final class DeliveryState {
     private @Nullable Reminders reminders;
     private @Nullable WaitingRequests waitingRequests;
     private RequestContext processContext = RequestContext.empty();
-    private @Nullable RestartedPipes restartedPipes;
 
     /** The extensions that a newer release has stored, the latest for each tag. */
     private Extensions skipped = Extensions.NONE;
@@ -139,8 +137,6 @@ public final class DeliveryState {
             getOrCreateWaitingRequests().apply(waiting);
         } else if (entry instanceof DeliveryEntry.ProcessContext) {
             processContext = entry.context();
-        } else if (entry instanceof DeliveryEntry.PipeRestarted restart) {
-            getOrCreateRestartedPipes().apply(restart);
         } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
             otherPipeEpoch = needsNewPipeEpoch ? pipeEpoch : epoch.number();
             pipeEpoch = epoch.number();
@@ -212,28 +208,6 @@ public final class DeliveryState {
         needsNewPipeEpoch = true;
     }
 
-    /** Makes the next write store that this instance has restarted the pipes of a call site. */
-    public void restartPipes(long site) {
-        getOrCreateRestartedPipes().restart(site);
-    }
-
-    /** Returns what a result of this instance has to carry for {@link #isSuperseded}. */
-    public PipeSite describePipeSite(long site) {
-        return restartedPipes == null ? new PipeSite(site, 0, 0) : restartedPipes.describe(site);
-    }
-
-    /** Returns whether an instance after that of a result has stored that it restarted the pipes of the same site. */
-    public boolean isSuperseded(PipeSite site) {
-        return restartedPipes != null && site.isSupersededBy(restartedPipes.storedMark(site.id()));
-    }
-
-    private RestartedPipes getOrCreateRestartedPipes() {
-        if (restartedPipes == null) {
-            restartedPipes = new RestartedPipes(1 + Math.floorMod(seed, PIPE_EPOCH_BOUND));
-        }
-        return restartedPipes;
-    }
-
     /** Returns the context in which a process was started. */
     public RequestContext processContext() {
         return processContext;
@@ -282,9 +256,6 @@ public final class DeliveryState {
         }
         if (waitingRequests != null) {
             entries.addAll(waitingRequests.unstoredEntries());
-        }
-        if (restartedPipes != null) {
-            entries.addAll(restartedPipes.unstoredEntries());
         }
         if (needsNewPipeEpoch) {
             otherPipeEpoch = 1 + Math.floorMod(seed, PIPE_EPOCH_BOUND);
@@ -364,9 +335,6 @@ public final class DeliveryState {
         }
         if (waitingRequests != null) {
             entries.addAll(waitingRequests.allEntries());
-        }
-        if (restartedPipes != null) {
-            entries.addAll(restartedPipes.storedEntries());
         }
         if (pipeEpoch != 0) {
             entries.add(new DeliveryEntry.PipeEpoch(pipeEpoch));

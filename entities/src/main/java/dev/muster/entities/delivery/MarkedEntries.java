@@ -13,8 +13,6 @@ final class MarkedEntries {
     static void addStoredForm(DeliveryEntry entry, List<DeliveryEntry> stored) {
         if (entry instanceof DeliveryEntry.MessageErases erasing) {
             stored.add(new ReminderRemoved(new ReminderMark.Erasing(erasing.number()).name()));
-        } else if (entry instanceof DeliveryEntry.PipeRestarted restart) {
-            stored.add(new ReminderRemoved(new ReminderMark.PipeRestart(restart.site(), restart.mark()).name()));
         } else if (entry instanceof DeliveryEntry.WaitingRequest waiting) {
             String asks = waiting.sentAsks();
             for (int start = 0; start < asks.length(); start += ReminderMark.SentAsks.MAX_PART_LENGTH) {
@@ -38,15 +36,13 @@ final class MarkedEntries {
             ReminderMark mark = entry instanceof ReminderRemoved removal ? ReminderMark.parse(removal.name()) : null;
             if (mark instanceof ReminderMark.Erasing erasing) {
                 entries.add(new DeliveryEntry.MessageErases(erasing.number()));
-            } else if (mark instanceof ReminderMark.PipeRestart restart) {
-                entries.add(new DeliveryEntry.PipeRestarted(restart.site(), restart.mark()));
             } else if (mark instanceof ReminderMark.SentAsks asks) {
                 sentAsks += asks.part();
             } else if (mark instanceof ReminderMark.Waiting waiting) {
                 entries.add(new DeliveryEntry.WaitingRequest(
                         waiting.number(), waiting.id(), waiting.expiresAtMillis(), waiting.isOvertaken(), sentAsks));
                 sentAsks = "";
-            } else {
+            } else if (!(mark instanceof ReminderMark.PipeRestart)) {
                 entries.add(entry);
             }
         }

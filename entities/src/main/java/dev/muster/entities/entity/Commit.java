@@ -196,6 +196,7 @@ final class Commit {
         // may read, and the restart after a failure.
         // A tell without a write runs again if the commit fails, so no later write, which may be stored, can join it.
         boolean mustBeLast = result.reply() instanceof BehaviorOutput.Fail
+                || result.reply() instanceof BehaviorOutput.DeferReply // The next handler may give that reply.
                 || !result.actions().isEmpty()
                 || RequestTurn.writesReplicatedData(result.outputs())
                 || (write == null && turn.delivery().isTell());

@@ -5,7 +5,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * The pipes of one entity type that have outlived the activation that started them, until their results have been sent
@@ -24,9 +23,6 @@ public final class DetachedPipes {
         void cancel();
 
         String entityId();
-
-        /** Identifies the call in the application's code that has started the pipe. */
-        long site();
     }
 
     public void add(Pipe pipe) {
@@ -49,13 +45,13 @@ public final class DetachedPipes {
         }
     }
 
-    /** Drops the pipes of an entity that is being erased, or that has started their work again. */
-    public void cancel(String entityId, Predicate<Pipe> isObsolete) {
+    /** Drops the pipes of an entity that is being erased. */
+    public void cancel(String entityId) {
         List<Pipe> pipes;
         synchronized (this) {
             pipes = List.copyOf(byEntityId.getOrDefault(entityId, Set.of()));
         }
-        pipes.stream().filter(isObsolete).forEach(Pipe::cancel);
+        pipes.forEach(Pipe::cancel);
     }
 
     public synchronized boolean isEmpty() {

@@ -88,12 +88,7 @@ public interface EntityFeature {
     }
 
     /** Is called after the outputs of {@code onActivate} have been performed. */
-    default void onActivated(Turn turn) {}
-
-    /** Returns whether the current instance has restarted the pipes of a call site, so that earlier results are obsolete. */
-    default boolean hasRestartedPipes(long site) {
-        return false;
-    }
+    default void onActivated() {}
 
     /**
      * Is called last while a turn's write or erasure is encoded, if the entity has delivery state.

@@ -1,5 +1,7 @@
 package dev.muster.entities.entity;
 
+import dev.muster.entities.foundation.request.FailureCodec;
+import dev.muster.entities.delivery.StoredReply;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.EntityBehavior;
@@ -137,31 +139,18 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
      * Returns what lets a later instance decide whether a result of this one is {@linkplain #isObsolete obsolete}, whether or
      * not the last write was stored. Any thread may call this once the instance has stopped.
      */
-    public RequestDelivery.PipeResult describePipeResult(long site) {
+    public RequestDelivery.PipeResult describePipeResult() {
         DeliveryState stored = tracker == null ? null : tracker.state();
         long erasedAtNr = storage.erasedAtNr();
         return stored == null
-                ? new RequestDelivery.PipeResult(erasedAtNr, erasedAtNr, new RequestDelivery.PipeSite(site, 0, 0))
-                : new RequestDelivery.PipeResult(
-                        stored.pipeEpoch() + erasedAtNr,
-                        stored.otherPipeEpoch() + erasedAtNr,
-                        stored.describePipeSite(site));
+                ? new RequestDelivery.PipeResult(erasedAtNr, erasedAtNr)
+                : new RequestDelivery.PipeResult(stored.pipeEpoch() + erasedAtNr, stored.otherPipeEpoch() + erasedAtNr);
     }
 
-    /** Returns whether the entity has been erased since an earlier instance started a pipe, or has restarted that pipe. */
+    /** Returns whether the entity has been erased since an earlier instance started a pipe. */
     boolean isObsolete(RequestDelivery.PipeResult result) {
         DeliveryState stored = tracker == null ? null : tracker.state();
-        return isErased()
-                || !result.isValidIn((stored == null ? 0 : stored.pipeEpoch()) + storage.erasedAtNr())
-                || (stored != null && stored.isSuperseded(result.site()))
-                || mailbox.hasRestartedPipes(result.site().id());
-    }
-
-    /** Stores with the next write that this instance has restarted the pipes of a call site. */
-    public void storePipeRestart(long site) {
-        if (!behavior.resumesOwnWork() && canStoreDeliveryEntries()) {
-            getOrCreateTracker().restartPipes(site);
-        }
+        return isErased() || !result.isValidIn((stored == null ? 0 : stored.pipeEpoch()) + storage.erasedAtNr());
     }
 
     /** A journal plugin may lack the atomic write that they need. */
@@ -319,7 +308,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         if (failure != null) {
             return failure;
         }
-        mailbox.forEachFeature(feature -> feature.onActivated(turn));
+        mailbox.forEachFeature(EntityFeature::onActivated);
         if (turn.outputs().stream().anyMatch(BehaviorOutput.Send.class::isInstance)) {
             mailbox.dropReplacedTells();
         }
@@ -338,9 +327,10 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     private void resumeUnstoredReplies() {
         for (UnstoredReplies.Entry entry : mailbox.shard().unstoredReplies().takeForCallers(mailbox.entityId())) {
             DeliveryState stored = getOrCreateTracker().state();
-            if (stored == null
-                    || !(entry.original().key() instanceof IdempotencyKey key)
-                    || stored.findStoredReply(key) == null) {
+            StoredReply reply = stored != null && entry.original().key() instanceof IdempotencyKey key
+                    ? stored.findStoredReply(key)
+                    : null;
+            if (reply == null || FailureCodec.isStartMark(reply.answer())) {
                 submit(new RequestAdmission.Resumed(entry.copy(), entry));
             }
         }

@@ -467,10 +467,6 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return false;
     }
 
-    final boolean hasRestartedPipes(long site) {
-        return Arrays.stream(features).anyMatch(feature -> feature.hasRestartedPipes(site));
-    }
-
     /** Returns the feature of a class, or null if it has not been created. */
     public final <F extends EntityFeature> @Nullable F findFeature(Class<F> type) {
         for (EntityFeature feature : features) {

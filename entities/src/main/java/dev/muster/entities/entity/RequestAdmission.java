@@ -259,8 +259,8 @@ public final class RequestAdmission {
         }
         if (verdict == KeyedRequests.Action.STORE_REPLY) {
             UnstoredReplies.Entry reply = unstored.take(id);
-            if (reply == null) {
-                return false;
+            if (reply == null) { // It has just expired.
+                return tryTakeCopy(delivery, request, instance);
             }
             instance.submit(new Resumed(delivery, reply));
         }

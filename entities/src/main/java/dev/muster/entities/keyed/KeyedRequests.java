@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * the first copy                       is known to          and this copy
  * has just ended                       RecentOutcomes       gets its outcome
  * is waiting for a deferred reply      the instance         joins it
- * has a stored reply                   DeliveryState        gets that reply
+ * has a stored reply or a start mark   DeliveryState        gets that
  * has an archived reply                ReplyArchive         gets that reply
  * may have been forgotten              DeliveryState        fails, or its sender is challenged
  * has a reply that was never stored    UnstoredReplies      makes the instance store that reply
@@ -129,7 +129,7 @@ public record KeyedRequests(TypeProtocol protocol) {
             StoredReply reply = stored == null ? null : stored.findStoredReply(key);
             reply = reply == null ? known.archived().reply() : reply;
             if (reply != null) {
-                Answer first = new Answer(reply.answer());
+                Verdict first = answerWith(reply.answer(), known);
                 return first.equals(unlessReused(first, reply.key(), reply.requestName(), copy, request, handlers))
                         ? first
                         : new Answer(keyReused(copy, key), reply);
@@ -155,7 +155,7 @@ public record KeyedRequests(TypeProtocol protocol) {
         } else if (copy.key() instanceof OutboxMessageKey key && stored != null) {
             EncodedReply reply = stored.findReplyIfDuplicate(key);
             if (reply != null) {
-                return new Answer(reply);
+                return answerWith(reply, known);
             }
         }
         Original unstored = known.unstored();
@@ -175,6 +175,11 @@ public record KeyedRequests(TypeProtocol protocol) {
                         copy,
                         request,
                         handlers);
+    }
+
+    /** A start mark gives way to the real reply, if that was given but never stored. */
+    private static Verdict answerWith(EncodedReply stored, Records known) {
+        return known.unstored() != null && FailureCodec.isStartMark(stored) ? Action.STORE_REPLY : new Answer(stored);
     }
 
     private static Verdict forgotten(RequestDelivery copy, IdempotencyKey key, String reason) {

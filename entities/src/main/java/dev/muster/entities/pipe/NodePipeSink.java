@@ -11,7 +11,6 @@ import dev.muster.entities.foundation.observation.EntityStep.Result;
 import dev.muster.entities.foundation.observation.ObservedActivity;
 import dev.muster.sharding.EntityFailed;
 import dev.muster.sharding.RequestContext;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -37,30 +36,16 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
      * Where a pipe was started.
      *
      * @param instanceNumber the {@linkplain PipesAndTimers number} of the instance
-     * @param resendInterval the time within which the parked message that started it is resent; null if there is none
      * @param context that of the turn
-     * @param site see {@link BehaviorOutput.Pipe#site}
+     * @param key see {@link BehaviorOutput.Pipe#key}
      */
     record Origin(
             EntityInstance instance,
             PipesAndTimers owner,
             int instanceNumber,
-            @Nullable Duration resendInterval,
             RequestContext context,
-            Cause cause,
-            long site,
+            @Nullable String key,
             boolean isStartWork) {}
-
-    /** What has led to a pipe, which determines whether a later instance starts its work again. */
-    enum Cause {
-        /** {@code onActivate}, directly or through a timer, a tell or another pipe. */
-        ACTIVATION,
-        /** A request with an idempotency key whose reply is deferred. It fails if its instance stops first. */
-        PARKED_REQUEST,
-        /** An outbox message whose reply is deferred. Its sender resends it until it has a reply. */
-        PARKED_MESSAGE,
-        OTHER
-    }
 
     /**
      * Creates a pipe that has not been started.
@@ -81,9 +66,12 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
         runInSpan(() -> pipe.source().accept(this)); // A workflow calls its service here.
     }
 
-    /** Returns false for the pipe of a workflow or a consumer, which repeats the work from its stored state. */
+    /**
+     * Returns whether the outcome follows the entity. That of a pipe with a key does not, and neither does that of a
+     * workflow or a consumer, which repeats the work from its stored state.
+     */
     boolean needsDelivery() {
-        return onFailure != null && !origin.instance().behavior().resumesOwnWork();
+        return onFailure != null && origin.key() == null && !origin.instance().behavior().resumesOwnWork();
     }
 
     @Override
@@ -116,11 +104,6 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
         return mailbox().entityId();
     }
 
-    @Override
-    public long site() {
-        return origin.site();
-    }
-
     /** Returns what produces the request for a failure whose outcome is unknown. */
     Supplier<Object> unknownOutcome(String reason) {
         return () -> Objects.requireNonNull(onFailure)
@@ -141,7 +124,7 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
         if (span != null) {
             span.end(abandons ? Result.FAILED : Result.SUCCESS, null);
         }
-        Piped result = new Piped(this, request, trace(), origin.owner().currentInstance(), false, origin.instance());
+        Piped result = new Piped(this, request, trace(), origin.instance());
         if (mailbox().entities().typeContext().environment().tryRedirectPipeResult(result)) {
             mailbox().entities().detachedPipes().remove(this);
         } else if (wasDetached) {
@@ -174,7 +157,7 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
     }
 
     boolean isObsolete() {
-        return origin.owner().isObsolete(origin);
+        return origin.owner().isObsolete(this);
     }
 
     String trace() {

@@ -1,7 +1,6 @@
 package dev.muster.entities.pipe;
 
 import dev.muster.entities.behavior.BehaviorOutput;
-import dev.muster.entities.entity.EntityFeature;
 import dev.muster.entities.entity.EntityInstance;
 import dev.muster.entities.entity.EntityMailbox;
 import dev.muster.entities.entity.FeatureInput;
@@ -9,7 +8,6 @@ import dev.muster.entities.entity.Turn;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.lifecycle.Input;
 import dev.muster.sharding.UnserializableMessage;
-import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -19,15 +17,12 @@ import org.jspecify.annotations.Nullable;
  * The mailbox message for a completed pipe: where it was started, the request that it produced, and its trace
  * context. The simple name of this class is a documented metric and span label, so it must not change.
  *
- * @param numberAtArrival the {@linkplain PipesAndTimers number} of the instance that was current when the pipe ended
  * @param countedBy the instance that counts this pipe as pending
  */
 public record Piped(
         NodePipeSink sink,
         Supplier<Object> request,
         String trace,
-        int numberAtArrival,
-        boolean hasAwaitedResend,
         EntityInstance countedBy)
         implements FeatureInput {
     @Override
@@ -59,12 +54,8 @@ public record Piped(
     public void handle(EntityInstance instance) {
         EntityMailbox mailbox = instance.mailbox();
         sink.origin().owner().onResultDequeued(sink);
-        Duration resendInterval = sink.origin().resendInterval();
         if (isObsolete()) {
             discard();
-        } else if (resendInterval != null && !hasAwaitedResend && sink.isInstanceStopped()) {
-            // Its parked message may be about to start the work again.
-            sink.mailbox().tellAfter(resendInterval, new Piped(sink, request, trace, numberAtArrival, true, countedBy));
         } else if (!mailbox.hasLease()) {
             mailbox.tellAfter(NO_LEASE_DELAY, this);
         } else {
@@ -89,15 +80,11 @@ public record Piped(
         }
 
         List<BehaviorOutput> receive() {
-            List<BehaviorOutput> outputs = instance().behavior().receivePiped(() -> {
+            return instance().behavior().receivePiped(() -> {
                 produced = result.request.get();
                 hasRequest = true;
                 return produced;
             });
-            if (outputs.get(outputs.size() - 1) instanceof BehaviorOutput.Fail) {
-                result.sink.origin().owner().onResultFailed(result);
-            }
-            return outputs;
         }
 
         @Override
@@ -110,7 +97,7 @@ public record Piped(
             if (tell == null
                     && produced != null
                     && !hasActedOutside()
-                    && PipesAndTimers.followsEntity(result.sink)
+                    && result.sink.needsDelivery()
                     && !instance().mailbox().shard().isStopped()) {
                 try {
                     tell = new ResultSender(result.sink).toTell(produced);
@@ -146,16 +133,11 @@ public record Piped(
 
         /**
          * Until a result has become a request, only the code of the instance that started the pipe has run. A restart
-         * then adds nothing if there has been one since the pipe ended, unless a request may be waiting for the result.
+         * adds nothing if that instance has stopped, or is about to.
          */
         @Override
         protected boolean failsInstance() {
-            if (!hasRequest && result.sink.isAbandoned()) {
-                return false; // It is about to passivate, and a restart could start the work again.
-            }
-            return hasRequest
-                    || result.numberAtArrival == result.sink.origin().owner().currentInstance()
-                    || instance().mailbox().needs(EntityFeature.Need.REPLY);
+            return hasRequest || !(result.sink.isInstanceStopped() || result.sink.isAbandoned());
         }
 
         @Override
@@ -170,8 +152,6 @@ public record Piped(
                                     result.sink,
                                     result.request,
                                     result.trace,
-                                    result.numberAtArrival,
-                                    result.hasAwaitedResend,
                                     instance()));
         }
     }

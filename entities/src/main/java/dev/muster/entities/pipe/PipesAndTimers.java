@@ -1,5 +1,6 @@
 package dev.muster.entities.pipe;
 
+import java.util.LinkedHashMap;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.BehaviorOutput.Cancel;
 import dev.muster.entities.behavior.BehaviorOutput.Erase;
@@ -14,13 +15,9 @@ import dev.muster.entities.entity.FeatureInput;
 import dev.muster.entities.entity.RequestTurn;
 import dev.muster.entities.entity.Turn;
 import dev.muster.entities.foundation.observation.TraceContext;
-import dev.muster.entities.foundation.request.ActivationTell;
-import dev.muster.entities.keyed.KeyedRequestId;
-import dev.muster.entities.pipe.NodePipeSink.Cause;
 import dev.muster.entities.pipe.RunningTimers.TimerFired;
 import dev.muster.sharding.RequestContext;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,16 +28,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the pipes and timers of an entity. Timers end with their instance, unless that is evicted. A timer then
- * activates the entity again, and the new {@code onActivate} cannot postpone it. The result of a pipe outlives a failure of
- * its instance, unless the entity has been erased or the pipe has been restarted, so this feature serves all
- * instances of an activation and numbers them. Without a node lease, timers and results wait. So do the
- * timers of a node that is finishing its last requests, unless a caller may be waiting for one.
+ * activates the entity again, and the new {@code onActivate} cannot postpone it. Without a node lease, timers and
+ * results wait. So do the timers of a node that is finishing its last requests, unless a caller may be waiting for one.
  *
- * <p>An instance <em>restarts</em> the pipes of a call site if it starts one there in {@code onActivate}, or in the handler
- * of a tell or a one-time timer from that same {@code onActivate}. No other pipe makes an earlier one obsolete.
+ * <p>A pipe with a key is like a timer: a later one with the same key replaces it, and it ends with its instance. The
+ * outcome of any other pipe is dropped only by an erasure, so this feature serves all instances of an activation and
+ * numbers them.
  *
  * <p>A move waits briefly for pipes, and then {@linkplain NodePipeSink detaches} them. It waits until the stop deadline
- * only for a pipe whose result {@linkplain #isPinned cannot follow the entity}, and then fails that pipe. Not thread safe.
+ * for a pipe whose result {@linkplain #isPinned cannot follow the entity}, and then fails that pipe. Not thread safe.
  */
 public final class PipesAndTimers implements EntityFeature {
     public static final Type TYPE = new Type(
@@ -64,16 +60,10 @@ public final class PipesAndTimers implements EntityFeature {
     /** Whether the stop deadline has passed, so that a pipe that a failure's handler starts does not delay the stop again. */
     private boolean hasAbandonedPipes;
 
-    private volatile int currentInstance;
+    private int currentInstance;
 
-    /** The pipes of instances with a lower number are obsolete. */
+    /** The pipes of instances with a lower number are obsolete, because the entity was erased. */
     private int firstValidInstance;
-
-    /** The same for the pipes of parked outbox messages only. */
-    private int firstValidParkedInstance;
-
-    /** The same for the pipes of each call site that has been restarted. Any thread may read it. */
-    private volatile Map<Long, Integer> firstValidInstanceBySite = Map.of();
 
     private @Nullable RunningTimers timers;
 
@@ -85,9 +75,8 @@ public final class PipesAndTimers implements EntityFeature {
     /** The keys of the evicted instance's timers, while {@code onActivate} runs. */
     private Set<String> keptKeys = Set.of();
 
-    private @Nullable ParkedCalls calls;
-    private boolean hasStartedParkedPipe;
-    private boolean hasStartedMessagePipe;
+    /** The latest pipe for each key, until its outcome is handled. Null until there is one. */
+    private @Nullable Map<String, NodePipeSink> keyedPipes;
 
     /** The instance's behavior, once it has started a pipe for which a move waits. */
     private @Nullable EntityBehavior pipeOwner;
@@ -97,11 +86,6 @@ public final class PipesAndTimers implements EntityFeature {
 
     /** The fewest pipes that were pending since the shard began to stop, or since a request last started one. */
     private int fewestPending = Integer.MAX_VALUE;
-
-    private boolean hasActivationTimer;
-
-    /** The messages of the one-time timers that {@code onActivate} has started. */
-    private List<TimerFired> activationTimers = List.of();
 
     private PipesAndTimers(EntityMailbox mailbox) {
         this.mailbox = mailbox;
@@ -115,9 +99,6 @@ public final class PipesAndTimers implements EntityFeature {
             timers().start(
                             new TimerFired(timer.key(), timer.request(), null, turn.context(), isStartWork(turn)),
                             timer.delay());
-            if (calls != null && calls.isContinuedBy(turn)) {
-                calls.onTimerStarted(timer.key());
-            }
         } else if (output instanceof Repeat timer && !staysKept(timer.key(), timer.period())) {
             timers().start(
                             new TimerFired(
@@ -129,12 +110,9 @@ public final class PipesAndTimers implements EntityFeature {
                             timer.period());
         } else if (output instanceof Cancel cancel && timers != null) {
             timers.cancel(cancel.key());
-            if (calls != null) {
-                calls.onTimerCanceled(cancel.key());
-            }
         } else if (output instanceof Erase) { // An erasure that fails counts too, because it may have committed.
             firstValidInstance = currentInstance + 1;
-            mailbox.entities().detachedPipes().cancel(mailbox.entityId(), any -> true);
+            mailbox.entities().detachedPipes().cancel(mailbox.entityId());
         }
     }
 
@@ -159,10 +137,6 @@ public final class PipesAndTimers implements EntityFeature {
     }
 
     private void startPipe(Pipe pipe, Turn turn) {
-        boolean isOneWay = turn.replyTo().isOneWay();
-        if (isRequestOfActivation(turn)) {
-            restart(pipe.site(), turn.instance());
-        }
         if (!turn.instance().behavior().resumesOwnWork()) {
             pipeOwner = turn.instance().behavior();
         }
@@ -171,106 +145,33 @@ public final class PipesAndTimers implements EntityFeature {
                 && !mailbox.name().equals(request.delivery().sender())) {
             extendWait(Integer.MAX_VALUE);
         }
-        boolean isDeferring = turn.effect() instanceof BehaviorOutput.DeferReply;
-        Duration resendInterval = null;
-        if (isDeferring && !isOneWay) {
-            hasStartedParkedPipe = true;
-            if (!turn.isFromCaller()) {
-                hasStartedMessagePipe = true;
-                firstValidParkedInstance = currentInstance;
-                resendInterval = KeyedRequestId.MAX_RESEND_INTERVAL;
-            }
-        }
-        boolean isParked = (isDeferring && turn.keyedId() != null) || (calls != null && calls.isContinuedBy(turn));
-        Cause cause = isParked ? parkedCauseOf(turn) : followsActivation(turn) ? Cause.ACTIVATION : Cause.OTHER;
         NodePipeSink sink = new NodePipeSink(
                 new NodePipeSink.Origin(
-                        turn.instance(),
-                        this,
-                        currentInstance,
-                        resendInterval,
-                        turn.context(),
-                        cause,
-                        pipe.site(),
-                        isStartWork(turn)),
+                        turn.instance(), this, currentInstance, turn.context(), pipe.key(), isStartWork(turn)),
                 pipe.onFailure(),
                 turn.observation().beginPipe());
-        if (isParked) {
-            calls = calls == null ? new ParkedCalls() : calls;
-            calls.onPipeStarted(sink);
-        }
         track(sink);
         sink.start(pipe);
-    }
-
-    private Cause parkedCauseOf(Turn turn) {
-        if (turn.input() instanceof Piped earlier) {
-            return earlier.sink().origin().cause();
-        }
-        boolean isForMessage = turn instanceof RequestTurn ? !turn.isFromCaller() : hasStartedMessagePipe;
-        return isForMessage ? Cause.PARKED_MESSAGE : Cause.PARKED_REQUEST;
-    }
-
-    @SuppressWarnings("ReferenceEquality") // A later timer may have an equal message.
-    private boolean isRequestOfActivation(Turn turn) {
-        if (turn.replyTo() instanceof ActivationTell tell) {
-            return tell.batch().equals(turn.instance().behavior().activationTells());
-        }
-        return turn.input() instanceof TimerFired fired
-                && activationTimers.stream().anyMatch(timer -> timer == fired);
-    }
-
-    private void restart(long site, EntityInstance instance) {
-        if (hasRestartedPipes(site)) {
-            return;
-        }
-        Map<Long, Integer> updated = new HashMap<>(firstValidInstanceBySite);
-        updated.put(site, currentInstance);
-        firstValidInstanceBySite = Map.copyOf(updated);
-        instance.storePipeRestart(site);
-        mailbox.entities().detachedPipes().cancel(mailbox.entityId(), pipe -> pipe.site() == site);
-    }
-
-    /** Thread safe; the result may be stale. */
-    @Override
-    public boolean hasRestartedPipes(long site) {
-        return firstValidInstanceBySite.getOrDefault(site, -1) == currentInstance;
     }
 
     private static boolean isStartWork(Turn turn) {
         return turn.input() == null || turn.instance().behavior().startWork().isRunning();
     }
 
-    private boolean followsActivation(Turn turn) {
-        return turn.input() == null
-                || turn.replyTo() instanceof ActivationTell
-                || (hasActivationTimer && turn.input() instanceof TimerFired)
-                || (turn.input() instanceof Piped earlier
-                        && earlier.sink().origin().cause() == Cause.ACTIVATION);
-    }
-
     void onResultPostponed(Piped result) {
         track(result.sink());
-        if (calls != null) {
-            calls.onPostponed(result.sink(), result);
-        }
-    }
-
-    void onResultFailed(Piped result) {
-        if (calls != null) {
-            calls.onHandlerFailed(result);
-        }
-    }
-
-    @Override
-    public void onChanged() {
-        if (calls != null && !mailbox.isWriting()) {
-            calls.onTurnSucceeded();
-        }
     }
 
     private void track(NodePipeSink pipe) {
-        if (pipe.needsDelivery()) {
+        String key = pipe.origin().key();
+        if (key != null) {
+            keyedPipes = keyedPipes == null ? new LinkedHashMap<>(2) : keyedPipes;
+            NodePipeSink replaced = keyedPipes.put(key, pipe);
+            if (replaced != null) {
+                replaced.cancel();
+                replaced.origin().instance().behavior().onPipeReplaced();
+            }
+        } else if (pipe.needsDelivery()) {
             synchronized (pending) {
                 pending.add(pipe);
             }
@@ -289,11 +190,6 @@ public final class PipesAndTimers implements EntityFeature {
         }
     }
 
-    /** Returns whether a later activation should get the outcome. A parked message is resent, and starts its work again. */
-    static boolean followsEntity(NodePipeSink pipe) {
-        return pipe.needsDelivery() && pipe.origin().cause() != Cause.PARKED_MESSAGE;
-    }
-
     static void countAsUndelivered(NodePipeSink pipe) {
         if (pipe.needsDelivery()) {
             pipe.mailbox().entities().counters().undeliveredRequests.increment();
@@ -307,7 +203,7 @@ public final class PipesAndTimers implements EntityFeature {
         }
         // Without a next owner, each such pipe would activate the entity again, which could start another.
         boolean isEndless = hasAbandonedPipes && mailbox.shard().servesOnlyRequests() && !pipe.hasEnded();
-        if (followsEntity(pipe) && !pipe.isObsolete() && !isEndless) {
+        if (!pipe.isObsolete() && !isEndless) {
             pipe.detach();
         } else {
             countAsUndelivered(pipe);
@@ -351,18 +247,11 @@ public final class PipesAndTimers implements EntityFeature {
     }
 
     /**
-     * Returns whether a move has to wait for a pipe, because there is no next owner, or because that would start the work
-     * again for a parked request, or would drop the result. Thread safe; the result may be stale.
+     * Returns whether a move has to wait for a pipe, because there is no next owner, or because that would take the
+     * result for one from before an erasure. Thread safe; the result may be stale.
      */
     private boolean isPinned(NodePipeSink pipe) {
-        if (pipe.isObsolete()) {
-            return false;
-        }
-        Cause cause = pipe.origin().cause();
-        return mailbox.shard().servesOnlyRequests()
-                || ((cause == Cause.PARKED_REQUEST || cause == Cause.PARKED_MESSAGE) && !pipe.isInstanceStopped())
-                || ((cause == Cause.PARKED_REQUEST || cause == Cause.OTHER) && hasRestartedPipes(pipe.site()))
-                || pipe.origin().instance().isErased();
+        return !pipe.isObsolete() && (mailbox.shard().servesOnlyRequests() || pipe.origin().instance().isErased());
     }
 
     private boolean hasPinnedPipe() {
@@ -387,18 +276,7 @@ public final class PipesAndTimers implements EntityFeature {
     }
 
     @Override
-    public void onActivated(Turn turn) {
-        for (BehaviorOutput output : turn.outputs()) {
-            if (output instanceof Pipe pipe) {
-                restart(pipe.site(), turn.instance());
-            }
-            hasActivationTimer |= output instanceof Schedule || output instanceof Repeat;
-        }
-        activationTimers = timers == null
-                ? List.of()
-                : timers.oneTimeTimers().stream()
-                        .filter(timer -> !keptKeys.contains(timer.key()))
-                        .toList();
+    public void onActivated() {
         keptKeys = Set.of();
     }
 
@@ -411,9 +289,6 @@ public final class PipesAndTimers implements EntityFeature {
             return;
         }
         timers.rescheduleOrRemove(timer);
-        if (calls != null) {
-            calls.onTimerFired(timer.key(), timer);
-        }
         Turn turn = new Turn(instance, timer) {
             @Override
             protected Object rerunId() {
@@ -447,40 +322,19 @@ public final class PipesAndTimers implements EntityFeature {
 
     void onPipeEnded(Piped result) {
         untrack(result.sink());
+        if (keyedPipes != null) {
+            keyedPipes.remove(result.sink().origin().key());
+        }
         int count = pipeOwner == null || !mailbox.shard().isStopping() ? 0 : pipeOwner.pendingPipeCount();
         if (count > 1 && count < fewestPending) {
             extendWait(count);
         }
-        if (calls != null) {
-            calls.onPipeEnded(result.sink(), result);
-        }
     }
 
-    /** Thread safe. */
-    int currentInstance() {
-        return currentInstance;
-    }
-
-    boolean isObsolete(NodePipeSink.Origin origin) {
-        int instance = origin.instanceNumber();
-        return instance < firstValidInstance
-                || instance < firstValidInstanceBySite.getOrDefault(origin.site(), 0)
-                || (origin.resendInterval() != null && instance < firstValidParkedInstance);
-    }
-
-    /** Returns whether this instance has started a pipe for a request whose reply it has deferred. */
-    public boolean hasStartedParkedPipe() {
-        return hasStartedParkedPipe;
-    }
-
-    /** Returns whether work toward the reply to a keyed request is running; see {@link ParkedCalls}. */
-    public boolean hasParkedCall() {
-        return calls != null && calls.isAnyRunning();
-    }
-
-    /** Like {@link #hasParkedCall}, but also while an outcome of that work is being stored. */
-    public boolean hasUnfinishedParkedCall() {
-        return calls != null && calls.isUnfinished();
+    boolean isObsolete(NodePipeSink pipe) {
+        String key = pipe.origin().key();
+        return pipe.origin().instanceNumber() < firstValidInstance
+                || (key != null && (keyedPipes == null || !pipe.equals(keyedPipes.get(key))));
     }
 
     /**
@@ -526,14 +380,10 @@ public final class PipesAndTimers implements EntityFeature {
         if (need == Need.HAND_OFF_DELAY) {
             return shouldAwaitPipe() || (mailbox.shard().isStopping() && hasPinnedPipe());
         }
-        if (need == Need.SAME_INSTANCE) {
-            return hasUnfinishedParkedCall();
-        }
         return need == Need.RECENT_USE && timerBytes() > 0;
     }
 
     @Override
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the entity's thread writes.
     public boolean close() {
         if (timers != null && !areTimersKept) {
             timers.cancelAll();
@@ -541,12 +391,11 @@ public final class PipesAndTimers implements EntityFeature {
         }
         currentInstance++;
         keptKeys = Set.of();
-        calls = null;
+        if (keyedPipes != null) {
+            keyedPipes.values().forEach(NodePipeSink::cancel);
+            keyedPipes = null;
+        }
         pipeOwner = null;
-        hasStartedParkedPipe = false;
-        hasStartedMessagePipe = false;
-        hasActivationTimer = false;
-        activationTimers = List.of();
         return true;
     }
 }

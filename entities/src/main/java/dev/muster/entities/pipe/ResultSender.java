@@ -51,7 +51,7 @@ record ResultSender(NodePipeSink pipe) {
                         request,
                         pipe.origin().context(),
                         pipe.trace(),
-                        pipe.origin().instance().describePipeResult(pipe.site()));
+                        pipe.origin().instance().describePipeResult());
         return pipe.mailbox().shard().postponedAsks().attach(pipe, tell);
     }
 

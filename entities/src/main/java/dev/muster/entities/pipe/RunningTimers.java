@@ -90,13 +90,6 @@ final class RunningTimers {
         }
     }
 
-    List<TimerFired> oneTimeTimers() {
-        return timersByKey.values().stream()
-                .map(ScheduledTimer::timerFired)
-                .filter(timer -> timer.period() == null)
-                .toList();
-    }
-
     void cancelAll() {
         mailbox.markUsed();
         timersByKey.values().forEach(scheduled -> scheduled.timer().cancel());

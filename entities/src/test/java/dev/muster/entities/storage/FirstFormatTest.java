@@ -8,7 +8,6 @@ import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.entities.delivery.DeliveryEntry.MessageErases;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.PipeEpoch;
-import dev.muster.entities.delivery.DeliveryEntry.PipeRestarted;
 import dev.muster.entities.delivery.DeliveryEntry.ProcessContext;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
 import dev.muster.entities.delivery.DeliveryEntry.ReminderRemoved;
@@ -83,7 +82,6 @@ class FirstFormatTest {
                                 .withContext(ANN),
                         new Reminder("ring", 1, RING, "Z 0 0 * * *").withContext(ANN),
                         new MessageErases(12),
-                        new PipeRestarted(3, 4),
                         new WaitingRequest(1, -1, Long.MAX_VALUE, true, "a".repeat(1001)),
                         new HandledMessage(
                                 new OutboxMessageKey.Origin(new EntityName("Purse", "a"), -7),

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Data of an entity that is stored as the removal of a reminder with a special name, which a release without extensions
- * ignores. {@link Erasing}, {@link PipeRestart}, {@link Waiting} and {@link SentAsks} have no other form, and are the only
+ * ignores. {@link Erasing}, {@link Waiting} and {@link SentAsks} have no other form, and are the only
  * ones that are still written.
  */
 public sealed interface ReminderMark {
@@ -69,12 +69,8 @@ public sealed interface ReminderMark {
         }
     }
 
-    /** An instance has restarted the pipes of a call site. */
-    record PipeRestart(long site, long mark) implements ReminderMark {
-        public String name() {
-            return "muster-restarted " + site + " " + mark;
-        }
-    }
+    /** An instance has restarted the pipes of a call site. This has no meaning anymore, so readers skip it. */
+    record PipeRestart(long site, long mark) implements ReminderMark {}
 
     /** A request that waits for its entity. */
     record Waiting(long number, long id, long expiresAtMillis, boolean isOvertaken) implements ReminderMark {

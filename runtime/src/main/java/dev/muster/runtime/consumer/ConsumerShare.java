@@ -404,7 +404,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             return done();
         }
         if (phase != Phase.HANDLING) {
-            pipe(consumers.whenShareIdle(id()), idle -> new Rest());
+            pipe("idle", consumers.whenShareIdle(id()), idle -> new Rest());
         }
         return replyLater(idleWaiters);
     }
@@ -494,7 +494,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         reader = consumers.replaceReader(attached, id(), offsetState, election);
         enterPhase(Phase.OPENING);
         pipe(
-                reader.open(),
+                "open", reader.open(),
                 opened -> new Opened(currentAttempt),
                 failed -> new Failed(currentAttempt, rememberAndDescribe(failed)));
     }
@@ -517,7 +517,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         long currentAttempt = attempt;
         enterPhase(Phase.READING);
         pipe(
-                requireReader().readBatch(),
+                "read", requireReader().readBatch(),
                 time -> new Read(currentAttempt, time),
                 failed -> new Failed(currentAttempt, rememberAndDescribe(failed)));
     }
@@ -537,7 +537,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             long currentAttempt = attempt;
             enterPhase(Phase.HANDLING);
             pipe(
-                    requireReader().handleBatch(STEP_TIMEOUT.delay(timeoutCount + 1)),
+                    "handle", requireReader().handleBatch(STEP_TIMEOUT.delay(timeoutCount + 1)),
                     batchOutcome -> new Handled(
                             currentAttempt,
                             Optional.ofNullable(batchOutcome.newOffset()).map(EventOffset::text),
@@ -630,7 +630,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         if (!isHeld) {
             isHeld = true;
             consumers.onShareHeld();
-            pipe(CompletableFuture.completedFuture(true), now -> new CheckHold());
+            pipe("hold", CompletableFuture.completedFuture(true), now -> new CheckHold());
         }
     }
 
@@ -639,7 +639,7 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             long currentAttempt = attempt;
             isCheckingHold = true;
             pipe(
-                    requireReader().checkCaughtUp(),
+                    "check", requireReader().checkCaughtUp(),
                     hasCaughtUp -> new HoldChecked(currentAttempt, hasCaughtUp),
                     failed -> new HoldChecked(currentAttempt, false));
         } else {

@@ -461,8 +461,8 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             }
             return new Effect.Done();
         }
-        if (code.equals(FailureCodec.RECEIVER_ERASED)) {
-            run.saga().onReceiverErased(run.progress().turn(), reason);
+        if (code.equals(FailureCodec.RECEIVER_ERASED) || code.equals(FailureCodec.REPLY_LOST)) {
+            run.saga().onReplyLost(run.progress().turn(), reason);
             return transition.toWrite().thenDone();
         }
         // A child that cannot start quotes the exception.

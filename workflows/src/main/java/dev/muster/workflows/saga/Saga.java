@@ -379,8 +379,8 @@ public final class Saga {
         }
     }
 
-    /** Handles a message whose receiver was erased before it could reply. Only an operator can tell what it has done. */
-    public void onReceiverErased(int stepTurn, String reason) {
+    /** Handles a message that has run, but whose reply is lost. Only an operator can tell what it has done. */
+    public void onReplyLost(int stepTurn, String reason) {
         if (!isStale(stepTurn)) {
             isOutcomeUnknown |= phase == SagaPhase.RUNNING;
             markStuck(reason, AwaitedInput.NONE);

@@ -65,6 +65,12 @@ public final class FailureCodec {
     /** The code with which an outbox message is rejected if its erasure would remove the write of a later request. */
     public static final String ERASURE_OVERTAKEN = "erasure-overtaken";
 
+    /** The code with which an outbox message is rejected if it has started a pipe, and its deferred reply was lost. */
+    public static final String REPLY_LOST = "reply-lost";
+
+    private static final String LOST_REPLY_TEXT =
+            "the request has started a pipe, and its deferred reply was lost; the outcome is unknown";
+
     private static final String RETIRED_START = "the entity type ";
     private static final String RETIRED_END = " is retired";
 
@@ -114,6 +120,22 @@ public final class FailureCodec {
     /** Returns whether the value of a rejection states that the request has taken effect. */
     public static boolean isApplied(Cbor value) {
         return decodeCode(value) != null && value.bytes()[0] == CODED_AND_APPLIED;
+    }
+
+    /**
+     * Returns the <em>start mark</em> of a keyed request that starts a pipe and defers its reply. The mark is a provisional
+     * stored reply, which the real one replaces. A copy gets it only if the entity has lost the parked request.
+     */
+    public static EncodedReply startMark(DeliveryKey key) {
+        EncodedReply failure = key instanceof OutboxMessageKey
+                ? rejected(REPLY_LOST, LOST_REPLY_TEXT) // An outbox resends a message after any other failure.
+                : EncodedReply.failure(ReplyStatus.FORGOTTEN, LOST_REPLY_TEXT);
+        return new EncodedReply(failure.status(), failure.text(), failure.value(), MAY_HAVE_RUN);
+    }
+
+    /** Returns whether a stored reply is a {@link #startMark}. */
+    public static boolean isStartMark(EncodedReply stored) {
+        return stored.extensions().find(EncodedReply.MAY_HAVE_RUN) != null;
     }
 
     public static EncodedReply keyReused(String text) {
@@ -197,7 +219,7 @@ public final class FailureCodec {
                         decodeRejection(value),
                         isApplied(value)
                                 ? RequestOutcome.APPLIED
-                                : unknownIf(decodeRejection(value) == FailureReason.KEY_REUSED),
+                                : decodeRejection(value) == FailureReason.KEY_REUSED ? UNKNOWN : unlessParked,
                         text,
                         null,
                         decodeCode(value));

@@ -69,7 +69,7 @@ public record RequestDelivery(
      * @param epoch the entity's pipe epoch when that instance stopped
      * @param otherEpoch what the store has instead, if that instance was wrong about the outcome of its last write
      */
-    public record PipeResult(long epoch, long otherEpoch, PipeSite site) implements Purpose {
+    public record PipeResult(long epoch, long otherEpoch) implements Purpose {
         public boolean isValidIn(long storedEpoch) {
             return storedEpoch == epoch || storedEpoch == otherEpoch;
         }
@@ -85,19 +85,6 @@ public record RequestDelivery(
      * @param sentAsks the asks that this run has sent, with their outcomes
      */
     public record Rerun(Purpose first, String sentAsks) implements Purpose {}
-
-    /**
-     * The call in the application's code that has started a pipe.
-     *
-     * @param earlierMark identifies the last instance that had restarted this call's pipes before the pipe's own, or is 0
-     * @param ownMark identifies the pipe's own instance if that has restarted them too, and is otherwise 0
-     */
-    public record PipeSite(long id, long earlierMark, long ownMark) {
-        /** Returns whether the mark that is stored for this site is that of a later instance. */
-        public boolean isSupersededBy(long storedMark) {
-            return storedMark != 0 && storedMark != earlierMark && storedMark != ownMark;
-        }
-    }
 
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
 

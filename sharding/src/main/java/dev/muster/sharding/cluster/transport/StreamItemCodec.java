@@ -63,7 +63,7 @@ public final class StreamItemCodec {
     /** The purposes in the order of their wire codes. */
     private static final List<Purpose> PURPOSES = List.of(Purpose.CALL, Purpose.QUERY, Purpose.SUPERVISION);
 
-    /** The code of the purpose that is followed by two pipe epochs, and a call site with its two marks. */
+    /** The code of the purpose that is followed by two pipe epochs. */
     private static final int PIPE_RESULT = 3;
 
     /** The code of the purpose that is followed by the hash of its sender. */
@@ -277,8 +277,6 @@ public final class StreamItemCodec {
             writePurpose(rerun.first(), out.writeVarint(RERUN).writeString(rerun.sentAsks()));
         } else if (purpose instanceof RequestDelivery.PipeResult result) {
             out.writeVarint(PIPE_RESULT).writeZigzag(result.epoch()).writeZigzag(result.otherEpoch());
-            RequestDelivery.PipeSite site = result.site();
-            out.writeZigzag(site.id()).writeZigzag(site.earlierMark()).writeZigzag(site.ownMark());
         } else if (purpose instanceof RequestDelivery.CallFromEntity call) {
             out.writeVarint(CALL_FROM_ENTITY).writeVarint(call.senderHash());
         } else {
@@ -297,10 +295,7 @@ public final class StreamItemCodec {
 
     private static Purpose readPurposeOfCode(long code, FrameReader in) {
         if (code == PIPE_RESULT) {
-            return new RequestDelivery.PipeResult(
-                    in.readZigzag(),
-                    in.readZigzag(),
-                    new RequestDelivery.PipeSite(in.readZigzag(), in.readZigzag(), in.readZigzag()));
+            return new RequestDelivery.PipeResult(in.readZigzag(), in.readZigzag());
         }
         if (code == CALL_FROM_ENTITY) {
             return new RequestDelivery.CallFromEntity((int) in.readVarintAtMost(Integer.MAX_VALUE));
