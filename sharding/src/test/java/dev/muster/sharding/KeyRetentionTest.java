@@ -149,7 +149,7 @@ class KeyRetentionTest {
         kit.advance(Duration.ofMinutes(10));
         addKeys(kind, 0, MANY);
         for (int number = 0; number < MANY; number++) {
-            kind.addOnce(kit, markedKey(number), kit.now());
+            kind.addOnce(kit, timedKey(number), kit.now());
             kit.advance(Duration.ofSeconds(1));
         }
         kit.restart();
@@ -159,12 +159,12 @@ class KeyRetentionTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void a_marked_key_is_forgotten_early_and_its_retry_is_refused_whatever_time_it_states(Kind<?> kind) {
-        String first = markedKey(0);
+    void a_timed_key_is_forgotten_early_and_its_retry_is_refused_whatever_time_it_states(Kind<?> kind) {
+        String first = timedKey(0);
         kind.addOnce(kit, first, kit.now());
         for (int number = 1; number < MANY; number++) {
             kit.advance(Duration.ofSeconds(1));
-            kind.addOnce(kit, markedKey(number), kit.now());
+            kind.addOnce(kit, timedKey(number), kit.now());
         }
         kit.restart();
 
@@ -174,7 +174,7 @@ class KeyRetentionTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void archived_keys_expire_while_others_keep_coming(Kind<?> kind) {
+    void archived_replies_expire_while_others_keep_coming(Kind<?> kind) {
         kind.addOnce(kit, "k", firstTried);
         int sizeAfterTwoHours = 0;
         for (int minute = 1; minute <= 240; minute++) {
@@ -185,13 +185,93 @@ class KeyRetentionTest {
             } else if (minute == 61 || minute == 100) {
                 assertRefusedAcrossRestart(kind);
             } else if (minute == 120) {
-                sizeAfterTwoHours = archiveOf(kind).size();
+                sizeAfterTwoHours = blobsOf(kind, "#keys|id").size();
             }
         }
 
         assertRepliesAreKept(kind, 181, 241);
-        assertThat(archiveOf(kind)).hasSizeLessThan(sizeAfterTwoHours * 3 / 2);
-        assertThat(kind.addOnce(kit, "k", kit.now())).isEqualTo(242);
+        assertThat(blobsOf(kind, "#keys|id")).hasSizeLessThan(sizeAfterTwoHours * 3 / 2);
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "k", kit.now()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void a_used_key_is_refused_for_a_day_and_then_runs_again(Kind<?> kind) {
+        kind.addOnce(kit, "k", firstTried);
+        kit.advance(Duration.ofHours(24).minusMinutes(1));
+        kind.add(kit);
+        kit.restart();
+
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "k", kit.now()));
+        kit.advance(Duration.ofMinutes(2));
+        assertThat(kind.addOnce(kit, "k", kit.now())).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void after_an_outage_of_a_broker_a_payment_is_refused_only_if_it_has_run(Kind<?> kind) {
+        kind.addOnce(kit, "applied", firstTried);
+        for (int number = 1; number <= 12; number++) {
+            kit.advance(Duration.ofMinutes(10));
+            addKeys(kind, number, number + 1);
+        }
+
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "applied", kit.now()));
+        assertThat(kind.addOnce(kit, "waiting", firstTried)).isEqualTo(14);
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void no_mark_is_lost_if_the_entity_restarts_after_each(Kind<?> kind) {
+        for (int number = 0; number < 15; number++) {
+            addKeys(kind, number, number + 1);
+            kit.advance(Duration.ofMinutes(70));
+            kit.restart();
+        }
+
+        for (int number = 0; number < 14; number++) {
+            String key = "key-" + number;
+            assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, key, kit.now()));
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void expired_replies_are_deleted_while_their_keys_stay_refused(Kind<?> kind) {
+        addKeys(kind, 0, MANY);
+        kit.advance(Duration.ofMinutes(61));
+        kind.add(kit);
+        kind.add(kit);
+        kit.restart();
+
+        assertThat(blobsOf(kind, "#keys|id")).isEmpty();
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "key-0", kit.now()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void keys_that_return_after_hours_never_run_again_under_faults(Kind<?> kind) {
+        ClusterKit.explore(Seeds.share(10), KeyRetentionTest::application, faulty -> {
+            for (int batch = 0; batch < 6; batch++) {
+                faulty.injectFaults(
+                        InjectedFault.CRASH_AFTER_COMMIT,
+                        InjectedFault.CRASH_BEFORE_COMMIT,
+                        InjectedFault.PASSIVATION,
+                        InjectedFault.STORE_FAILURE,
+                        InjectedFault.UNKNOWN_WRITE_OUTCOME);
+                for (int number = 0; number < 3 * batch; number++) {
+                    var unused = kind.ask(faulty, "key-" + number);
+                    faulty.advance(Duration.ofSeconds(1));
+                }
+                faulty.stopFaults();
+                faulty.advance(Duration.ofMinutes(70));
+            }
+
+            for (int number = 0; number < 15; number++) {
+                faulty.await(kind.ask(faulty, "key-" + number).exceptionally(refused -> 0L));
+            }
+            assertThat(kind.add(faulty)).isEqualTo(16);
+        });
     }
 
     @ParameterizedTest
@@ -199,7 +279,7 @@ class KeyRetentionTest {
     void an_expired_archive_is_deleted_and_still_refuses_a_late_retry(Kind<?> kind) {
         kind.addOnce(kit, "k", firstTried);
         addKeys(kind, 1, MANY);
-        kit.advance(Duration.ofMinutes(61));
+        kit.advance(Duration.ofHours(24).plusMinutes(1));
 
         kind.add(kit);
         kind.add(kit);
@@ -228,7 +308,7 @@ class KeyRetentionTest {
         List<Snapshot> leftovers = archiveOf(kind);
         kind.erase(kit);
         kit.settle();
-        leftovers.forEach(blob -> blobsOf(kind).saveSnapshot(blob).join());
+        leftovers.forEach(this::save);
         kit.restart();
 
         addKeys(kind, 0, MANY);
@@ -246,7 +326,7 @@ class KeyRetentionTest {
         kit.restart();
         archiveOf(kind)
                 .forEach(blob ->
-                        blobsOf(kind).saveSnapshot(blob.withState(new byte[40])).join());
+                        save(blob.withState(new byte[40])));
 
         assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "key-0", kit.now()));
         assertThat(kind.add(kit)).isEqualTo(MANY + 1);
@@ -263,11 +343,11 @@ class KeyRetentionTest {
         kit.restart();
         List<Snapshot> backup = archiveOf(kind);
         backup.forEach(
-                blob -> blobsOf(kind).saveSnapshot(blob.withState(new byte[40])).join());
+                blob -> save(blob.withState(new byte[40])));
         assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "new", kit.now()));
         kind.add(kit);
 
-        backup.forEach(blob -> blobsOf(kind).saveSnapshot(blob).join());
+        backup.forEach(this::save);
         kit.restart();
 
         assertRepliesAreKept(kind, 0, MANY);
@@ -275,16 +355,16 @@ class KeyRetentionTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void marked_keys_pass_a_damaged_archive_and_others_stay_refused(Kind<?> kind) {
+    void timed_keys_pass_a_damaged_archive_and_others_stay_refused(Kind<?> kind) {
         addKeys(kind, 0, MANY);
         kit.restart();
         archiveOf(kind)
                 .forEach(blob ->
-                        blobsOf(kind).saveSnapshot(blob.withState(new byte[40])).join());
+                        save(blob.withState(new byte[40])));
 
         for (int number = 0; number < MANY; number++) {
             kit.advance(Duration.ofSeconds(1));
-            assertThat(kind.addOnce(kit, markedKey(number), kit.now())).isEqualTo(MANY + number + 1);
+            assertThat(kind.addOnce(kit, timedKey(number), kit.now())).isEqualTo(MANY + number + 1);
         }
         kit.restart();
 
@@ -345,18 +425,25 @@ class KeyRetentionTest {
         addKeys(kind, from, to);
     }
 
-    private String markedKey(int number) {
+    private String timedKey(int number) {
         return "muster-once:" + kit.now().toEpochMilli() + ":" + number;
     }
 
-    private StoredData blobsOf(Kind<?> kind) {
-        return kit.cluster().store().dataOf(kind.type().getSimpleName() + "#keys|id");
+    private void save(Snapshot blob) {
+        kit.cluster().store().dataOf(blob.id()).saveSnapshot(blob).join();
     }
 
     private List<Snapshot> archiveOf(Kind<?> kind) {
+        List<Snapshot> blobs = blobsOf(kind, "#keys|id");
+        blobs.addAll(blobsOf(kind, "#marks|id"));
+        return blobs;
+    }
+
+    private List<Snapshot> blobsOf(Kind<?> kind, String suffix) {
         kit.settle();
+        StoredData data = kit.cluster().store().dataOf(kind.type().getSimpleName() + suffix);
         List<Snapshot> blobs = new ArrayList<>();
-        for (Optional<SelectedSnapshot> next = blobsOf(kind).latestSnapshot(Long.MAX_VALUE); next.isPresent(); ) {
+        for (Optional<SelectedSnapshot> next = data.latestSnapshot(Long.MAX_VALUE); next.isPresent(); ) {
             SnapshotMetadata found = next.get().metadata();
             blobs.add(new Snapshot(
                     found.persistenceId(),
@@ -364,7 +451,7 @@ class KeyRetentionTest {
                     found.timestamp(),
                     next.get().snapshot(),
                     null));
-            next = blobsOf(kind).latestSnapshot(found.sequenceNr() - 1);
+            next = data.latestSnapshot(found.sequenceNr() - 1);
         }
         return blobs;
     }

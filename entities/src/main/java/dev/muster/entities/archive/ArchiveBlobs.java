@@ -1,5 +1,6 @@
 package dev.muster.entities.archive;
 
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.journal.SystemStore;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.store.Snapshot;
@@ -13,19 +14,18 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 
 /**
- * The blobs of one entity's archive. They are snapshots under the id {@code Type#keys|id}, which no entity can have, so
- * every store can hold them without a table of their own.
+ * The segments or the index blocks of one entity's archive. They are snapshots under the id {@code Type#keys|id} or
+ * {@code Type#marks|id}, which no entity can have, so every store can hold them without a table of their own.
  *
  * <p>Snapshots are not fenced. A blob is therefore never replaced, and its number is one that no other owner uses.
- * Numbers ascend, so expired and abandoned blobs are deleted as one range. Not
- * thread safe.
+ * Numbers ascend, so expired and abandoned blobs are deleted as one range. Thread safe.
  */
 final class ArchiveBlobs {
     private static final Logger LOG = OneLineLogger.of(ArchiveBlobs.class);
 
     private final SystemStore store;
     private final String snapshotId;
-    private long lastMillis;
+    
 
     /** The blobs that a read has found. */
     record Loaded(Map<Long, byte[]> encrypted) {
@@ -38,19 +38,17 @@ final class ArchiveBlobs {
         }
     }
 
-    ArchiveBlobs(SystemStore store, String typeName, String entityId) {
+    private ArchiveBlobs(SystemStore store, String snapshotId) {
         this.store = store;
-        this.snapshotId = typeName + "#keys|" + entityId;
+        this.snapshotId = snapshotId;
     }
 
-    /** Makes the times of all further numbers later than this one. */
-    void advanceTo(long millis) {
-        lastMillis = Math.max(lastMillis, millis);
+    static ArchiveBlobs ofSegments(SystemStore store, EntityName entity) {
+        return new ArchiveBlobs(store, entity.type() + "#keys|" + entity.id());
     }
 
-    long nextNumber() {
-        lastMillis = Math.max(lastMillis + 1, store.platform().currentTimeMillis());
-        return BlobNumbers.of(lastMillis, store.platform().random());
+    static ArchiveBlobs ofIndex(SystemStore store, EntityName entity) {
+        return new ArchiveBlobs(store, entity.type() + "#marks|" + entity.id());
     }
 
     CompletableFuture<?> save(long number, byte[] encrypted) {

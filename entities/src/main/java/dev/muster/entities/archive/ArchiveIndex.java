@@ -1,18 +1,24 @@
 package dev.muster.entities.archive;
 
+import dev.muster.entities.archive.IndexBlock.Addition;
+import dev.muster.entities.archive.IndexBlock.Batch;
+import dev.muster.entities.delivery.ReplyRetention;
 import dev.muster.membership.wire.Pure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * The index of an archive. Only its newest block grows, and is written again for that, so the cost of a write does not
- * depend on the number of keys. Keys expire a block at a time.
+ * depend on the number of keys. Marks are deleted a block at a time.
  *
  * @param blocks oldest first
  */
 @Pure
 record ArchiveIndex(List<IndexBlock> blocks) {
+
     static final ArchiveIndex EMPTY = new ArchiveIndex(List.of());
 
     /** A block takes new keys for at most this fraction of the retention, so that it expires at a low rate too. */
@@ -22,66 +28,72 @@ record ArchiveIndex(List<IndexBlock> blocks) {
         blocks = List.copyOf(blocks);
     }
 
-    /** Returns the segments that may have a key with this hash, oldest first. Nearly always there is at most one. */
-    List<Long> findSegments(long hash) {
-        List<Long> segments = new ArrayList<>(0);
-        blocks.forEach(block -> block.findSegments(hash, segments));
-        return segments;
+    /** Returns the batches that have a mark, oldest first. Nearly always there is at most one. */
+    List<Batch> find(long mark) {
+        List<Batch> batches = new ArrayList<>(0);
+        blocks.forEach(block -> block.find(mark, batches));
+        return batches;
     }
 
-    /** Returns the blocks whose replies are all older than a time. */
-    ArchiveIndex expiredAt(long cutoffMillis) {
-        return new ArchiveIndex(blocks.stream()
-                .takeWhile(block -> block.isOlderThan(cutoffMillis))
-                .toList());
-    }
-
-    ArchiveIndex without(ArchiveIndex expired) {
-        return new ArchiveIndex(blocks.subList(expired.blocks.size(), blocks.size()));
-    }
-
-    int countKeysSince(long cutoffMillis) {
+    /** Returns the number of keys in the blocks whose {@linkplain IndexBlock#latest latest batch} meets a condition. */
+    int countKeys(Predicate<Batch> condition) {
         int count = 0;
         for (IndexBlock block : blocks) {
-            count += block.isOlderThan(cutoffMillis) ? 0 : block.keyCount();
+            count += condition.test(block.latest()) ? block.keyCount() : 0;
         }
         return count;
     }
 
-    /** Returns {@code Long.MIN_VALUE} if there is no key. */
-    long latestFirstTriedMillis() {
-        return blocks.stream()
-                .mapToLong(IndexBlock::latestFirstTriedMillis)
-                .max()
-                .orElse(Long.MIN_VALUE);
+    /** Returns the highest segment and the latest times of all blocks. */
+    Batch latest() {
+        return blocks.stream().map(IndexBlock::latest).reduce(Batch.NONE, Batch::max);
     }
 
-    /** Returns an index whose newest block has the given number and includes the segments. */
-    ArchiveIndex plus(long number, List<IndexBlock.SegmentKeys> segments, Duration retention) {
-        int addedKeys =
-                segments.stream().mapToInt(segment -> segment.hashes().size()).sum();
+    /** Returns an index with more batches. The newest block, and each other that has changed, has a new number. */
+    ArchiveIndex plus(List<Addition> additions, Duration markRetention, LongSupplier numbers) {
         List<IndexBlock> next = new ArrayList<>(blocks);
-        boolean extendsNewest = !blocks.isEmpty()
-                && newest().keyCount() + addedKeys <= IndexBlock.MAX_KEYS
-                && BlobNumbers.millisOf(number) - BlobNumbers.millisOf(newest().firstNumber())
-                        < retention.toMillis() / BLOCKS_PER_RETENTION;
-        IndexBlock base = extendsNewest ? next.remove(next.size() - 1) : IndexBlock.EMPTY;
-        next.add(base.plus(number, segments));
+        long number = numbers.getAsLong();
+        for (Addition added : additions.isEmpty() ? List.of(new Addition(Batch.NONE, new long[0])) : additions) {
+            IndexBlock newest = next.isEmpty() ? IndexBlock.EMPTY : next.get(next.size() - 1);
+            if (!next.isEmpty() && newest.accepts(added, markRetention.toMillis() / BLOCKS_PER_RETENTION)) {
+                next.set(next.size() - 1, newest.plus(number, added));
+            } else {
+                number = newest.number() == number ? numbers.getAsLong() : number;
+                next.add(IndexBlock.EMPTY.plus(number, added));
+            }
+        }
         return new ArchiveIndex(next);
     }
 
-    IndexBlock newest() {
-        return blocks.get(blocks.size() - 1);
+    /**
+     * Returns the blocks to delete: those whose marks have expired, and the oldest ones without replies while there are too
+     * many keys. The newest block stays, because it lists the others.
+     */
+    ArchiveIndex findObsolete(long markCutoffMillis, Predicate<Batch> hasReplies) {
+        List<IndexBlock> obsolete = new ArrayList<>();
+        int keys = countKeys(latest -> true);
+        for (IndexBlock block : blocks.subList(0, blocks.size() - 1)) {
+            if (block.latest().usedAtMillis() < markCutoffMillis
+                    || (keys > ReplyRetention.MAX_ARCHIVED_KEYS && !hasReplies.test(block.latest()))) {
+                obsolete.add(block);
+                keys -= block.keyCount();
+            }
+        }
+        return new ArchiveIndex(obsolete);
     }
 
-    boolean hasBlock(long number) {
-        return blocks.stream().anyMatch(block -> block.number() == number);
+    /** Returns the blocks that another index does not have. */
+    ArchiveIndex without(ArchiveIndex other) {
+        return new ArchiveIndex(
+                blocks.stream().filter(block -> !other.blocks.contains(block)).toList());
     }
 
-    /** Encodes the newest block, with the numbers of the others. */
-    byte[] encodeNewest() {
-        return newest().encode(blocks.subList(0, blocks.size() - 1).stream()
-                .map(IndexBlock::number)
-                .toList());
+    List<Long> numbers() {
+        return blocks.stream().map(IndexBlock::number).toList();
+    }
+
+    /** Encodes one of the blocks, with the numbers of those before it. */
+    byte[] encode(IndexBlock block) {
+        return block.encode(numbers().subList(0, blocks.indexOf(block)));
     }
 }

@@ -3,15 +3,29 @@ package dev.muster.entities.archive;
 import dev.muster.membership.wire.Pure;
 import java.util.random.RandomGenerator;
 
-/** The number of a blob is a time in milliseconds that no reply in it is newer than, followed by random bits. */
+/**
+ * Numbers the blobs of one archive in ascending order. A number is a time in milliseconds that no key in the blob is newer
+ * than, followed by random bits. Not thread safe.
+ */
 @Pure
 final class BlobNumbers {
+
     private static final int RANDOM_BITS = 20;
 
-    private BlobNumbers() {}
+    private long lastMillis;
 
-    static long of(long millis, RandomGenerator random) {
-        return (millis << RANDOM_BITS) | random.nextInt(1 << RANDOM_BITS);
+    /** Makes the times of all further numbers later than this one. */
+    void advanceTo(long millis) {
+        lastMillis = Math.max(lastMillis, millis);
+    }
+
+    long next(long nowMillis, RandomGenerator random) {
+        lastMillis = Math.max(lastMillis + 1, nowMillis);
+        return firstAt(lastMillis) | random.nextInt(1 << RANDOM_BITS);
+    }
+
+    static long firstAt(long millis) {
+        return millis << RANDOM_BITS;
     }
 
     static long millisOf(long number) {

@@ -1,154 +1,187 @@
 package dev.muster.entities.archive;
 
+import dev.muster.entities.delivery.KeyMarks;
+import dev.muster.entities.delivery.StoredReply;
+import dev.muster.membership.wire.Pure;
 import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
-import dev.muster.membership.wire.Pure;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 
 /**
- * Maps the hashes of some archived keys to the segments that have their replies. Each key takes one {@code long} in a
- * sorted array, with 48 bits of its hash and the position of its segment. That array is also the stored form. Immutable.
+ * The sorted marks of some archived keys, each with the position of the {@link Batch} in which it was archived. A key takes
+ * ten bytes, in memory and in the store. Immutable.
  */
 @Pure
 final class IndexBlock {
-    static final int MAX_KEYS = 8192;
-    static final IndexBlock EMPTY =
-            new IndexBlock(0, Long.MIN_VALUE, Long.MIN_VALUE, new long[0], new long[0], Extensions.NONE);
 
-    private static final int VERSION = 2;
-    private static final long POSITION_MASK = 0xFFFF;
+    static final int MAX_KEYS = 8192;
+    static final IndexBlock EMPTY = new IndexBlock(0, List.of(), new long[0], new char[0], Extensions.NONE);
+
+    private static final int VERSION = 1;
     private static final int MAX_EARLIER_BLOCKS = 1_000_000;
+    private static final int MIN_BATCH_BYTES = 3;
 
     private final long number;
-    private final long latestFirstTriedMillis;
-    private final long latestRepliedAtMillis;
-    private final long[] segments;
-    private final long[] keys;
-
+    private final List<Batch> batches;
+    private final long[] marks;
+    private final char[] positions;
     /** The extensions of a newer release, which pass to the block that replaces this one. */
     private final Extensions skipped;
+    /** The highest segment and the latest times of all batches. */
+    private final Batch latest;
 
     /** A block, and the numbers of the blocks that preceded it when it was written, oldest first. */
     record Stored(IndexBlock block, List<Long> earlierBlocks) {}
 
-    /** The blob of a segment, and what the index needs of its keys. */
-    record SegmentKeys(long number, List<Long> hashes, long latestFirstTriedMillis, long latestRepliedAtMillis) {}
+    /**
+     * What the keys that were archived together have in common.
+     *
+     * @param segment the number of the blob with their replies, or {@link #NO_SEGMENT}
+     * @param usedAtMillis the time of the latest reply
+     * @param firstTriedMillis the latest first attempt
+     */
+    record Batch(long segment, long usedAtMillis, long firstTriedMillis) {
 
-    private IndexBlock(
-            long number,
-            long latestFirstTriedMillis,
-            long latestRepliedAtMillis,
-            long[] segments,
-            long[] keys,
-            Extensions skipped) {
+        static final long NO_SEGMENT = -1;
+        static final Batch NONE = new Batch(NO_SEGMENT, 0, -1);
+
+        Batch max(Batch other) {
+            return new Batch(
+                    Math.max(segment, other.segment),
+                    Math.max(usedAtMillis, other.usedAtMillis),
+                    Math.max(firstTriedMillis, other.firstTriedMillis));
+        }
+    }
+
+    /** A batch that is to be added to the index. */
+    @SuppressWarnings("ArrayRecordComponent") // A million boxed marks would take four times the memory.
+    record Addition(Batch batch, long[] marks) {
+
+        static Addition of(long segment, Collection<StoredReply> replies) {
+            Batch batch = Batch.NONE;
+            for (StoredReply reply : replies) {
+                batch = batch.max(new Batch(segment, reply.repliedAtMillis(), reply.latestFirstTriedMillis()));
+            }
+            return new Addition(
+                    batch,
+                    replies.stream()
+                            .mapToLong(reply -> KeyMarks.hashOf(reply.key()))
+                            .toArray());
+        }
+
+        static Addition of(KeyMarks.Group group) {
+            return new Addition(
+                    new Batch(Batch.NO_SEGMENT, group.usedAtMillis(), group.firstTriedMillis()), group.hashes());
+        }
+    }
+
+    private IndexBlock(long number, List<Batch> batches, long[] marks, char[] positions, Extensions skipped) {
         this.number = number;
-        this.latestFirstTriedMillis = latestFirstTriedMillis;
-        this.latestRepliedAtMillis = latestRepliedAtMillis;
-        this.segments = segments;
-        this.keys = keys;
+        this.batches = List.copyOf(batches);
+        this.marks = marks;
+        this.positions = positions;
         this.skipped = skipped;
+        this.latest = batches.stream().reduce(Batch.NONE, Batch::max);
     }
 
     long number() {
         return number;
     }
 
-    /** Returns the lowest number of any blob that belongs to this block. */
-    long firstNumber() {
-        return segments.length == 0 ? number : segments[0];
-    }
-
-    long latestFirstTriedMillis() {
-        return latestFirstTriedMillis;
-    }
-
-    boolean isOlderThan(long cutoffMillis) {
-        return latestRepliedAtMillis < cutoffMillis;
+    Batch latest() {
+        return latest;
     }
 
     int keyCount() {
-        return keys.length;
+        return marks.length;
     }
 
-    /** Returns the block that replaces this one. It must not get more than {@link #MAX_KEYS} keys. */
-    IndexBlock plus(long newNumber, List<SegmentKeys> added) {
-        int addedKeys =
-                added.stream().mapToInt(segment -> segment.hashes().size()).sum();
-        long[] allSegments = Arrays.copyOf(segments, segments.length + added.size());
-        long[] newKeys = new long[addedKeys];
-        long firstTriedMillis = latestFirstTriedMillis;
-        long repliedAtMillis = latestRepliedAtMillis;
-        int position = segments.length;
-        int count = 0;
-        for (SegmentKeys segment : added) {
-            for (long hash : segment.hashes()) {
-                newKeys[count++] = (hash & ~POSITION_MASK) | position;
-            }
-            allSegments[position++] = segment.number();
-            firstTriedMillis = Math.max(firstTriedMillis, segment.latestFirstTriedMillis());
-            repliedAtMillis = Math.max(repliedAtMillis, segment.latestRepliedAtMillis());
+    /** Returns whether the block has room for a batch, and would then still span less than the given time. */
+    boolean accepts(Addition added, long maxSpanMillis) {
+        return marks.length + added.marks().length <= MAX_KEYS
+                && (batches.isEmpty()
+                        || Math.abs(added.batch().usedAtMillis()
+                                        - batches.get(0).usedAtMillis())
+                                < maxSpanMillis);
+    }
+
+    /** Returns the block that replaces this one, which must {@linkplain #accepts accept} the batch. */
+    IndexBlock plus(long newNumber, Addition added) {
+        long[] newMarks = added.marks().clone();
+        Arrays.sort(newMarks);
+        long[] allMarks = new long[marks.length + newMarks.length];
+        char[] allPositions = new char[allMarks.length];
+        for (int index = 0, old = 0, next = 0; index < allMarks.length; index++) {
+            boolean isOld = next == newMarks.length || (old < marks.length && marks[old] <= newMarks[next]);
+            allPositions[index] = isOld ? positions[old] : (char) batches.size();
+            allMarks[index] = isOld ? marks[old++] : newMarks[next++];
         }
-        Arrays.sort(newKeys);
-        return new IndexBlock(newNumber, firstTriedMillis, repliedAtMillis, allSegments, merge(keys, newKeys), skipped);
+        List<Batch> allBatches = new ArrayList<>(batches);
+        allBatches.add(added.batch());
+        return new IndexBlock(newNumber, allBatches, allMarks, allPositions, skipped);
     }
 
-    private static long[] merge(long[] left, long[] right) {
-        long[] merged = new long[left.length + right.length];
-        for (int index = 0, l = 0, r = 0; index < merged.length; index++) {
-            merged[index] = r == right.length || (l < left.length && left[l] < right[r]) ? left[l++] : right[r++];
+    /** Adds the batches that have a mark, oldest first. */
+    void find(long mark, List<Batch> into) {
+        int first = Arrays.binarySearch(marks, mark);
+        while (first > 0 && marks[first - 1] == mark) {
+            first--;
         }
-        return merged;
-    }
-
-    /** Adds the segments that may have a key with this hash, oldest first. */
-    void findSegments(long hash, List<Long> into) {
-        long prefix = hash & ~POSITION_MASK;
-        int found = Arrays.binarySearch(keys, prefix);
-        for (int index = found < 0 ? -found - 1 : found;
-                index < keys.length && (keys[index] & ~POSITION_MASK) == prefix;
-                index++) {
-            into.add(segments[(int) (keys[index] & POSITION_MASK)]);
+        for (int index = first; index >= 0 && index < marks.length && marks[index] == mark; index++) {
+            into.add(batches.get(positions[index]));
         }
     }
 
     byte[] encode(List<Long> earlierBlocks) {
         FrameWriter out = new FrameWriter(VERSION).writeVarint(earlierBlocks.size());
         earlierBlocks.forEach(out::writeFixed64);
-        out.writeZigzag(latestFirstTriedMillis)
-                .writeZigzag(latestRepliedAtMillis)
-                .writeBytes(toBytes(segments))
-                .writeBytes(toBytes(keys));
-        skipped.write(out);
+        out.writeVarint(batches.size());
+        batches.forEach(batch -> out.writeZigzag(batch.segment())
+                .writeZigzag(batch.usedAtMillis())
+                .writeZigzag(batch.firstTriedMillis()));
+        ByteBuffer keys = ByteBuffer.allocate(marks.length * (Long.BYTES + Character.BYTES));
+        keys.asLongBuffer().put(marks);
+        keys.position(marks.length * Long.BYTES).asCharBuffer().put(positions);
+        skipped.write(out.writeBytes(keys.array()));
         return out.toBytes();
     }
 
     static Stored decode(long number, byte[] bytes) {
         FrameReader in = new FrameReader(bytes, VERSION);
-        List<Long> earlierBlocks = in.readList(MAX_EARLIER_BLOCKS, Long.BYTES, FrameReader::readFixed64);
-        return new Stored(
-                new IndexBlock(
-                        number,
-                        in.readZigzag(),
-                        in.readZigzag(),
-                        readLongs(in),
-                        readLongs(in),
-                        in.version() == 1 ? Extensions.NONE : Extensions.read(in, 0)),
-                earlierBlocks);
+        List<Long> earlierBlocks = readEarlierBlocks(in);
+        List<Batch> batches = in.readList(
+                MAX_KEYS, MIN_BATCH_BYTES, item -> new Batch(item.readZigzag(), item.readZigzag(), item.readZigzag()));
+        ByteBuffer keys = ByteBuffer.wrap(in.readBytes(MAX_KEYS * (Long.BYTES + Character.BYTES)));
+        long[] marks = new long[keys.remaining() / (Long.BYTES + Character.BYTES)];
+        char[] positions = new char[marks.length];
+        keys.asLongBuffer().get(marks);
+        keys.position(marks.length * Long.BYTES).asCharBuffer().get(positions);
+        return new Stored(new IndexBlock(number, batches, marks, positions, Extensions.read(in, 0)), earlierBlocks);
     }
 
-    private static byte[] toBytes(long[] values) {
-        ByteBuffer bytes = ByteBuffer.allocate(values.length * Long.BYTES);
-        bytes.asLongBuffer().put(values);
-        return bytes.array();
+    /** The numbers in a block of bd94942b2. Its hashes are too short for marks, and depend on the secret of the replies. */
+    record FirstFormat(List<Long> earlierBlocks, List<Long> segments) {
+
+        static FirstFormat decode(byte[] bytes) {
+            FrameReader in = new FrameReader(bytes, VERSION);
+            List<Long> earlierBlocks = readEarlierBlocks(in);
+            in.readZigzag();
+            in.readZigzag();
+            ByteBuffer numbers = ByteBuffer.wrap(in.readBytes(MAX_KEYS * Long.BYTES));
+            List<Long> segments = new ArrayList<>();
+            while (numbers.hasRemaining()) {
+                segments.add(numbers.getLong());
+            }
+            return new FirstFormat(earlierBlocks, segments);
+        }
     }
 
-    private static long[] readLongs(FrameReader in) {
-        byte[] bytes = in.readBytes(MAX_KEYS * Long.BYTES);
-        long[] values = new long[bytes.length / Long.BYTES];
-        ByteBuffer.wrap(bytes).asLongBuffer().get(values);
-        return values;
+    private static List<Long> readEarlierBlocks(FrameReader in) {
+        return in.readList(MAX_EARLIER_BLOCKS, Long.BYTES, FrameReader::readFixed64);
     }
 }

@@ -1,5 +1,14 @@
 package dev.muster.entities.archive;
 
+import java.util.function.Predicate;
+import java.util.function.BiFunction;
+import java.util.UUID;
+import dev.muster.entities.foundation.memory.HeapWalk;
+import dev.muster.entities.delivery.KeyMarks;
+import dev.muster.entities.delivery.ArchiveHead.SegmentRange;
+import dev.muster.entities.archive.IndexBlock.FirstFormat;
+import dev.muster.entities.archive.IndexBlock.Batch;
+import dev.muster.entities.archive.IndexBlock.Addition;
 import dev.muster.entities.delivery.ArchiveHead;
 import dev.muster.entities.delivery.ArchiveLookup;
 import dev.muster.entities.delivery.DeliveryEntry.RepliesArchived;
@@ -26,59 +35,70 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps the replies that no longer fit into an entity's {@link StoredReplies} until they expire. ADR 20 has the reasons.
+ * Keeps the replies and marks that no longer fit into an entity's {@link StoredReplies} until they expire. ADR 20 has the
+ * reasons.
  *
  * <pre>
  * the entity's data ──► newest index block ──► earlier index blocks
- *   (secret, number)          └──► segments of replies ◄──┘
+ * (secrets, numbers)         └──► segments of replies ◄──┘
  * </pre>
  *
- * <p>When there are too many replies, they are copied in the background, in three steps:
+ * <p>The index has the mark of each key, and outlives the segments. A key that is in the index is refused once its reply has
+ * expired or been erased.
+ *
+ * <p>When there are too many replies or marks, they are copied in the background, in three steps:
  *
  * <ol>
  *   <li>The segments and a new version of the newest block are saved. Nothing refers to them yet.
- *   <li>The entity's next write refers to that block, and evicts the replies. This fenced write is the only commit, so a
+ *   <li>The entity's next write refers to that block, and evicts what was copied. This fenced write is the only commit, so a
  *       crash or a former owner can leave only blobs that nobody reads.
  *   <li>The blobs that are no longer referred to are deleted.
  * </ol>
  *
  * <p>The index is read for the first key that needs it, and then stays in memory. A new key thus costs no read, and an
- * archived one costs one. The entity waits for these reads, so that its requests stay in order.
+ * archived reply costs one. The entity waits for these reads, so that its requests stay in order.
  *
  * <p>One operation is in progress at a time. Not thread safe: each step runs as part of the entity's activation.
  */
 public final class ReplyArchive {
+
     private static final Logger LOG = OneLineLogger.of(ReplyArchive.class);
+
+    /** Expired segments are deleted this often during one retention of replies. */
+    private static final int DELETIONS_PER_RETENTION = 4;
+
+    private static final int SEGMENTS_PER_READ = 16;
 
     private final StoredReplies replies;
     private final EntityName entity;
-    private final ArchiveBlobs blobs;
+    private final ArchiveBlobs indexBlobs;
+    private final ArchiveBlobs segmentBlobs;
+    private final BlobNumbers numbers = new BlobNumbers();
     private final Platform platform;
     private final Executor activation;
-    private ArchiveCipher cipher;
-
-    /** Null until it has been read. It includes a change that is only proposed. */
-    private @Nullable ArchiveIndex index;
 
     /** The head as of the last commit. */
     private @Nullable ArchiveHead committed;
-
-    /** The blobs below this number have been deleted. */
-    private long firstNumber;
-
+    /** The head, including a change that is only proposed. */
+    private @Nullable ArchiveHead head;
+    /** The index that belongs to {@link #head}. Null until it has been read. */
+    private @Nullable ArchiveIndex index;
+    /** The blocks to delete when the proposed change has committed. */
+    private List<Long> replacedBlocks = List.of();
     /** The segments of the last lookup, because a batch is usually redelivered in order. A damaged one is empty. */
     private Map<Long, Map<String, StoredReply>> segments = Map.of();
 
     private @Nullable Search lastSearch;
     private @Nullable Waiter waiter;
     private boolean isBusy;
-
+    /** Whether this instance has deleted the blocks that earlier ones may have abandoned. */
+    private boolean hasSweptIndex;
     /** Whether a block of the index is lost. The next instance looks for it again. */
     private boolean isIndexDamaged;
+    /** Deletes the blobs after an erasure, and again when a save in progress has ended. Null before. */
+    private @Nullable Runnable deletion;
 
-    private boolean isDiscarded;
-
-    private record Search(String key, List<Long> segments) {}
+    private record Search(String key, List<Batch> batches) {}
 
     private record Waiter(IdempotencyKey key, Runnable onReady, Consumer<Throwable> onFailure) {}
 
@@ -90,13 +110,14 @@ public final class ReplyArchive {
     public ReplyArchive(StoredReplies replies, EntityName entity, SystemStore store, Executor activation) {
         this.replies = replies;
         this.entity = entity;
-        this.blobs = new ArchiveBlobs(store, entity.type(), entity.id());
+        this.indexBlobs = ArchiveBlobs.ofIndex(store, entity);
+        this.segmentBlobs = ArchiveBlobs.ofSegments(store, entity);
         this.platform = store.platform();
         this.activation = activation;
         this.committed = replies.head();
-        this.cipher = new ArchiveCipher(committed == null ? platform.newSecret() : committed.secret());
+        this.head = committed;
         this.index = committed == null ? ArchiveIndex.EMPTY : null;
-        blobs.advanceTo(committed == null ? 0 : BlobNumbers.millisOf(committed.number()));
+        numbers.advanceTo(committed == null ? 0 : BlobNumbers.millisOf(committed.number()));
     }
 
     /** Returns false once an erasure has replaced the entity's replies. */
@@ -105,19 +126,29 @@ public final class ReplyArchive {
         return replies == current;
     }
 
+    /** Passes on what the archive holds in memory. */
+    public void addRootsTo(HeapWalk walk) {
+        walk.addRoot(index);
+        walk.addRoot(segments);
+    }
+
     /** Returns whether a request can be decided and handled without {@link #prepare}. */
     public boolean isReady(IdempotencyKey key) {
         return replies.find(key) != null || (!replies.isBackedUp() && canLookUp(key));
     }
 
-    private boolean hasExpired(ArchiveHead head) {
-        return BlobNumbers.millisOf(head.number()) < cutoffMillis();
+    /** An archive that has no usable marks lasts only as long as its replies. */
+    private boolean hasExpired(ArchiveHead stored) {
+        return isIndexDamaged || stored.hasFirstFormat()
+                ? BlobNumbers.millisOf(stored.number()) < replyCutoffMillis()
+                : stored.latestUsedAtMillis() < markCutoffMillis();
     }
 
     private boolean canLookUp(IdempotencyKey key) {
-        return key.isMarked()
+        return key.isTimed()
                 || (isIndexDamaged && !hasExpired(Objects.requireNonNull(committed)))
-                || (index != null && segments.keySet().containsAll(findSegments(key)));
+                || (index != null
+                        && (findBatches(key).isEmpty() || segments.keySet().containsAll(findSegments(key))));
     }
 
     /** Reads or writes until a request {@linkplain #isReady is ready}. One callback runs, in a later step. */
@@ -127,86 +158,114 @@ public final class ReplyArchive {
         advance();
     }
 
-    /** Looks for a key that {@linkplain #isReady is ready}. */
+    /** Looks for a key that {@linkplain #isReady is ready}. If it has several replies, the newest one counts. */
     public ArchiveLookup find(IdempotencyKey key) {
-        if (key.isMarked() || replies.find(key) != null) {
+        if (key.isTimed() || replies.find(key) != null) {
             return ArchiveLookup.NEW_KEY;
         }
         if (isIndexDamaged) {
             return ArchiveLookup.FORGOTTEN;
         }
-        long cutoffMillis = cutoffMillis();
-        ArchiveLookup result = ArchiveLookup.NEW_KEY;
-        StoredReply latest = null;
-        for (long number : findSegments(key)) {
-            Map<String, StoredReply> segment = Objects.requireNonNull(segments.get(number));
-            StoredReply reply = segment.get(key.text());
-            if (reply != null && reply.repliedAtMillis() >= cutoffMillis) {
-                latest = reply; // A start mark may have been archived before the reply that replaces it.
-                continue;
+        List<Batch> batches = findBatches(key);
+        for (int position = batches.size() - 1; position >= 0; position--) {
+            Batch batch = batches.get(position);
+            StoredReply reply = segments.getOrDefault(batch.segment(), Map.of()).get(key.text());
+            if (reply != null && reply.repliedAtMillis() >= replyCutoffMillis()) {
+                return ArchiveLookup.of(reply);
             }
-            boolean isLateRetry =
-                    reply != null && key.firstTriedMillis() <= reply.key().firstTriedMillis();
-            result = isLateRetry || segment.isEmpty() ? ArchiveLookup.FORGOTTEN : result;
+            long usedAtMillis = reply == null ? batch.usedAtMillis() : reply.repliedAtMillis();
+            if (usedAtMillis >= markCutoffMillis() || key.firstTriedMillis() <= batch.firstTriedMillis()) {
+                return ArchiveLookup.FORGOTTEN;
+            }
         }
-        if (latest != null) {
-            return ArchiveLookup.of(latest);
-        }
-        return !result.mayHaveRun() && index().countKeysSince(cutoffMillis) >= ReplyRetention.MAX_ARCHIVED_KEYS
+        return index().countKeys(hasReplies()) >= ReplyRetention.MAX_ARCHIVED_KEYS
                 ? ArchiveLookup.FULL
-                : result;
+                : ArchiveLookup.NEW_KEY;
+    }
+
+    private List<Batch> findBatches(IdempotencyKey key) {
+        if (lastSearch == null || !lastSearch.key().equals(key.text())) {
+            lastSearch = new Search(key.text(), index().find(KeyMarks.hashOf(key)));
+        }
+        return lastSearch.batches();
     }
 
     private List<Long> findSegments(IdempotencyKey key) {
-        if (lastSearch == null || !lastSearch.key().equals(key.text())) {
-            lastSearch = new Search(key.text(), index().findSegments(cipher.hash(key)));
-        }
-        return lastSearch.segments();
+        return findBatches(key).stream().filter(hasReplies()).map(Batch::segment).toList();
     }
 
-    /** Deletes what a committed write no longer refers to, and archives replies if there are too many. */
+    /** Returns a test of whether a batch has replies that have neither expired nor been erased. */
+    private Predicate<Batch> hasReplies() {
+        SegmentRange range = segmentsOf(head);
+        long cutoffMillis = replyCutoffMillis();
+        return batch -> range != null && batch.segment() >= range.first() && batch.usedAtMillis() >= cutoffMillis;
+    }
+
+    private static @Nullable SegmentRange segmentsOf(@Nullable ArchiveHead head) {
+        return head == null ? null : head.segments();
+    }
+
+    /** Deletes what a committed write no longer refers to, and archives replies and marks if there are too many. */
     public void afterCommit() {
         ArchiveHead previous = committed;
         committed = replies.head();
         if (!Objects.equals(previous, committed)) {
-            long needed = committed == null
-                    ? blobs.nextNumber()
-                    : index().blocks().get(0).firstNumber();
-            if (needed > firstNumber) {
-                firstNumber = needed;
-                blobs.deleteBelow(needed);
-            }
-            if (previous != null && previous.number() >= needed && !index().hasBlock(previous.number())) {
-                blobs.delete(previous.number());
+            deleteUnusedSegments(segmentsOf(previous), segmentsOf(committed));
+            if (committed == null) {
+                indexBlobs.deleteBelow(nextNumber());
+            } else if (previous == null || previous.number() != committed.number()) {
+                deleteUnusedBlocks();
             }
         }
         advance();
     }
 
-    /** Deletes all blobs after the entity's erasure, which has already made them unreadable. */
-    public void discard() {
-        isDiscarded = true;
-        blobs.deleteBelow(blobs.nextNumber());
+    private void deleteUnusedSegments(@Nullable SegmentRange before, @Nullable SegmentRange after) {
+        if (after != null && (before == null || before.first() != after.first())) {
+            segmentBlobs.deleteBelow(after.first());
+        } else if (after == null && (before != null || committed == null)) {
+            segmentBlobs.deleteBelow(nextNumber());
+        }
+    }
+
+    /** Usually only the newest block has been replaced, which needs no deletion of a range. */
+    private void deleteUnusedBlocks() {
+        long sweptBelow =
+                hasSweptIndex && replacedBlocks.size() == 1 ? 0 : index().numbers().get(0);
+        if (sweptBelow != 0) {
+            indexBlobs.deleteBelow(sweptBelow);
+        }
+        hasSweptIndex = true;
+        replacedBlocks.stream().filter(number -> number >= sweptBelow).forEach(indexBlobs::delete);
+    }
+
+    /**
+     * Deletes the segments after the entity's erasure, which has already made them unreadable.
+     *
+     * @param withIndex whether the marks have gone too; otherwise the archive that follows this one uses them
+     */
+    public void discard(boolean withIndex) {
+        long end = nextNumber();
+        // The next archive may reuse the times that follow the committed head.
+        long segmentsEnd = withIndex || committed == null ? end : committed.number() + 1;
+        deletion = () -> {
+            segmentBlobs.deleteBelow(segmentsEnd);
+            if (withIndex) {
+                indexBlobs.deleteBelow(end);
+            }
+        };
+        deletion.run();
     }
 
     private void advance() {
-        boolean mayChange = !isBusy && replies.proposal() == null && Objects.equals(replies.head(), committed);
-        if (mayChange && committed != null && hasExpired(committed)) {
-            proposeRemoval(committed.latestFirstTriedMillis() + 1);
-            mayChange = false;
-        } else if (mayChange && committed != null && isIndexDamaged && replies.isBackedUp()) {
-            // Marked keys need room, so the refusal of all others is stored in place of the archive.
-            proposeRemoval(Math.max(
-                    committed.latestFirstTriedMillis() + 1,
-                    BlobNumbers.millisOf(committed.number())
-                            + replies.retention().maxAge().toMillis()));
-            mayChange = false;
+        if (committed != null && mayChange()) {
+            proposeExpiry(committed);
         }
         if (waiter != null && isReady(waiter.key())) {
             waiter.onReady().run();
             waiter = null;
         }
-        boolean mustArchive = mayChange && !isIndexDamaged && replies.needsArchiving();
+        boolean mustArchive = mayChange() && !isIndexDamaged && replies.needsArchiving();
         if (isBusy || (waiter == null && !mustArchive)) {
             return;
         }
@@ -215,46 +274,124 @@ public final class ReplyArchive {
         } else if (waiter != null && !canLookUp(waiter.key())) {
             readSegments(findSegments(waiter.key()));
         } else {
-            archiveOldestReplies();
+            archiveExcess();
+        }
+    }
+
+    /** Without an index, only an expiry can have been proposed, and the removal of a damaged archive must not wait for it. */
+    private boolean mayChange() {
+        return !isBusy && (replies.proposal() == null || isIndexDamaged) && Objects.equals(replies.head(), committed);
+    }
+
+    private void proposeExpiry(ArchiveHead stored) {
+        long maxAgeMillis = replies.retention().maxAge().toMillis();
+        SegmentRange range = stored.segments();
+        if (hasExpired(stored)) {
+            proposeRemoval(stored.latestFirstTriedMillis() + 1);
+        } else if (isIndexDamaged && replies.isBackedUp()) {
+            // Timed keys need room, so the refusal of all others is stored in place of the archive.
+            proposeRemoval(Math.max(
+                    stored.latestFirstTriedMillis() + 1, BlobNumbers.millisOf(stored.number()) + maxAgeMillis));
+        } else if (range != null && !stored.hasFirstFormat()) {
+            long first = BlobNumbers.firstAt(replyCutoffMillis());
+            if (first > range.last()) {
+                propose(RepliesArchived.of(0, stored.withSegments(null), null));
+            } else if (BlobNumbers.millisOf(range.first())
+                    < replyCutoffMillis() - maxAgeMillis / DELETIONS_PER_RETENTION) {
+                propose(RepliesArchived.of(
+                        0, stored.withSegments(new SegmentRange(range.secret(), first, range.last())), null));
+            }
         }
     }
 
     private void proposeRemoval(long lostBeforeMillis) {
-        replies.propose(RepliesArchived.of(lostBeforeMillis, null, null));
+        propose(RepliesArchived.of(lostBeforeMillis, null, null));
         isIndexDamaged = false;
-        cipher = new ArchiveCipher(platform.newSecret());
         setIndex(ArchiveIndex.EMPTY);
     }
 
-    private void readIndex(ArchiveHead head) {
-        readBlocks(
-                List.of(head.number()),
-                newest -> readBlocks(newest.get(0).earlierBlocks(), earlier -> {
+    private void propose(RepliesArchived change) {
+        head = change.head();
+        replies.propose(change);
+    }
+
+    private void readIndex(ArchiveHead stored) {
+        if (stored.hasFirstFormat()) {
+            convertIndex(stored);
+            return;
+        }
+        UUID secret = stored.indexSecret();
+        readAll(
+                indexBlobs,
+                List.of(stored.number()),
+                secret,
+                IndexBlock::decode,
+                newest -> readAll(indexBlobs, newest.get(0).earlierBlocks(), secret, IndexBlock::decode, earlier -> {
                     List<IndexBlock> all = new ArrayList<>();
-                    earlier.forEach(stored -> all.add(stored.block()));
+                    earlier.forEach(loaded -> all.add(loaded.block()));
                     all.add(newest.get(0).block());
                     setIndex(new ArchiveIndex(all));
                 }));
     }
 
-    /** Without its index, the archive could have any key. All are then refused until it would have expired. */
-    private void readBlocks(List<Long> numbers, Consumer<List<IndexBlock.Stored>> next) {
-        run(() -> blobs.load(numbers), loaded -> {
+    /** Builds an index for the segments that bd94942b2 has written, which stay as they are. */
+    private void convertIndex(ArchiveHead stored) {
+        UUID secret = stored.indexSecret();
+        BiFunction<Long, byte[], FirstFormat> decoder = (number, bytes) -> FirstFormat.decode(bytes);
+        readAll(
+                segmentBlobs,
+                List.of(stored.number()),
+                secret,
+                decoder,
+                newest -> readAll(segmentBlobs, newest.get(0).earlierBlocks(), secret, decoder, earlier -> {
+                    List<Long> all = new ArrayList<>();
+                    earlier.forEach(block -> all.addAll(block.segments()));
+                    all.addAll(newest.get(0).segments());
+                    indexSegments(stored, all, new ArrayList<>());
+                }));
+    }
+
+    private void indexSegments(ArchiveHead stored, List<Long> all, List<Addition> done) {
+        if (done.size() == all.size()) {
+            save(ArchiveIndex.EMPTY, done, platform.newSecret(), stored.segments(), Map.of(), null, 0);
+            return;
+        }
+        readAll(
+                segmentBlobs,
+                all.subList(done.size(), Math.min(all.size(), done.size() + SEGMENTS_PER_READ)),
+                stored.indexSecret(),
+                (number, bytes) -> Addition.of(number, Segments.decode(bytes).values()),
+                read -> {
+                    done.addAll(read);
+                    indexSegments(stored, all, done);
+                });
+    }
+
+    /** Reads blobs that the index needs. Without one, the archive could have any key, so all are refused for a time. */
+    private <T> void readAll(
+            ArchiveBlobs blobs,
+            List<Long> wanted,
+            UUID secret,
+            BiFunction<Long, byte[], T> decoder,
+            Consumer<List<T>> next) {
+        run(() -> blobs.load(wanted), loaded -> {
             try {
-                next.accept(numbers.stream()
-                        .map(number -> IndexBlock.decode(number, loaded.decrypt(number, cipher)))
+                next.accept(wanted.stream()
+                        .map(number -> decoder.apply(number, loaded.decrypt(number, new ArchiveCipher(secret))))
                         .toList());
             } catch (DamagedArchiveException damaged) {
-                logDamage(damaged, "Every unmarked key that it does not have in memory fails");
+                logDamage(damaged, "Every key of the application that it does not have in memory fails");
                 isIndexDamaged = true;
             }
         });
     }
 
-    private void readSegments(List<Long> numbers) {
-        run(() -> blobs.load(numbers), loaded -> {
+    private void readSegments(List<Long> wanted) {
+        ArchiveCipher cipher =
+                new ArchiveCipher(Objects.requireNonNull(segmentsOf(head)).secret());
+        run(() -> segmentBlobs.load(wanted), loaded -> {
             Map<Long, Map<String, StoredReply>> read = new HashMap<>();
-            for (long number : numbers) {
+            for (long number : wanted) {
                 try {
                     read.put(number, Segments.decode(loaded.decrypt(number, cipher)));
                 } catch (DamagedArchiveException damaged) {
@@ -269,49 +406,73 @@ public final class ReplyArchive {
     private void logDamage(DamagedArchiveException damaged, String consequence) {
         LOG.error(
                 "The snapshot store has lost archived replies of {} [{}]: {}. {} with RequestForgotten until they are"
-                        + " restored or older than muster.once.remember",
+                        + " restored or have expired",
                 entity.type(),
                 entity.id(),
                 damaged.getMessage(),
                 consequence);
     }
 
-    private void archiveOldestReplies() {
-        List<StoredReply> oldest = replies.oldestUnarchived(IndexBlock.MAX_KEYS);
-        oldest.forEach(reply -> blobs.advanceTo(reply.repliedAtMillis()));
+    private void archiveExcess() {
+        List<Addition> added = new ArrayList<>();
+        KeyMarks marks = replies.marks();
+        marks.groups().forEach(group -> added.add(Addition.of(group)));
+        List<StoredReply> oldest =
+                replies.hasTooManyReplies() ? replies.oldestUnarchived(IndexBlock.MAX_KEYS) : List.of();
+        oldest.forEach(reply -> numbers.advanceTo(reply.repliedAtMillis()));
         Map<Long, byte[]> encrypted = new LinkedHashMap<>();
-        List<IndexBlock.SegmentKeys> added = new ArrayList<>();
+        SegmentRange range = segmentsOf(head);
         for (List<StoredReply> segment : Segments.pack(oldest)) {
-            long number = blobs.nextNumber();
-            encrypted.put(number, cipher.encrypt(number, Segments.encode(segment)));
-            added.add(new IndexBlock.SegmentKeys(
-                    number,
-                    segment.stream().map(reply -> cipher.hash(reply.key())).toList(),
-                    segment.stream()
-                            .mapToLong(reply -> reply.key().firstTriedMillis())
-                            .max()
-                            .orElseThrow(),
-                    segment.stream()
-                            .mapToLong(StoredReply::repliedAtMillis)
-                            .max()
-                            .orElseThrow()));
+            long number = nextNumber();
+            range = range == null
+                    ? new SegmentRange(platform.newSecret(), number, number)
+                    : new SegmentRange(range.secret(), range.first(), number);
+            encrypted.put(number, new ArchiveCipher(range.secret()).encrypt(number, Segments.encode(segment)));
+            added.add(Addition.of(number, segment));
         }
-        ArchiveIndex expired = index().expiredAt(cutoffMillis());
-        long number = blobs.nextNumber();
-        ArchiveIndex next =
-                index().without(expired).plus(number, added, replies.retention().maxAge());
-        encrypted.put(number, cipher.encrypt(number, next.encodeNewest()));
+        save(
+                index(),
+                added,
+                head == null ? platform.newSecret() : head.indexSecret(),
+                range,
+                encrypted,
+                oldest.isEmpty() ? null : oldest.get(oldest.size() - 1),
+                marks.last());
+    }
+
+    /** Saves new segments and the blocks that change with them, and then proposes the new head. */
+    private void save(
+            ArchiveIndex before,
+            List<Addition> added,
+            UUID indexSecret,
+            @Nullable SegmentRange range,
+            Map<Long, byte[]> newSegments,
+            @Nullable StoredReply lastReply,
+            long lastMark) {
+        ArchiveIndex grown = before.plus(added, replies.retention().markAge(), this::nextNumber);
+        ArchiveIndex obsolete = grown.findObsolete(markCutoffMillis(), hasReplies());
+        ArchiveIndex next = grown.without(obsolete);
+        Batch latest = next.latest();
+        long newest = next.numbers().get(next.blocks().size() - 1);
         RepliesArchived change = RepliesArchived.of(
-                Math.max(0, expired.latestFirstTriedMillis() + 1),
-                new ArchiveHead(cipher.secret(), number, next.latestFirstTriedMillis()),
-                oldest.get(oldest.size() - 1));
+                        obsolete.latest().firstTriedMillis() + 1,
+                        new ArchiveHead(indexSecret, newest, latest.firstTriedMillis(), latest.usedAtMillis(), range),
+                        lastReply)
+                .withLastMark(lastMark);
+        ArchiveCipher cipher = new ArchiveCipher(indexSecret);
         run(
-                () -> CompletableFuture.allOf(encrypted.entrySet().stream()
-                        .map(blob -> blobs.save(blob.getKey(), blob.getValue()))
-                        .toArray(CompletableFuture<?>[]::new)),
+                () -> {
+                    List<CompletableFuture<?>> saves = new ArrayList<>();
+                    newSegments.forEach((number, blob) -> saves.add(segmentBlobs.save(number, blob)));
+                    for (IndexBlock block : next.without(before).blocks()) {
+                        saves.add(indexBlobs.save(block.number(), cipher.encrypt(block.number(), next.encode(block))));
+                    }
+                    return CompletableFuture.allOf(saves.toArray(CompletableFuture<?>[]::new));
+                },
                 saved -> {
+                    replacedBlocks = before.without(next).numbers();
                     setIndex(next);
-                    replies.propose(change);
+                    propose(change);
                 });
     }
 
@@ -323,8 +484,8 @@ public final class ReplyArchive {
                 .thenCompose(start -> operation.get())
                 .whenComplete((result, failure) -> activation.execute(() -> {
                     isBusy = false;
-                    if (isDiscarded) {
-                        discard();
+                    if (deletion != null) {
+                        deletion.run();
                     } else if (failure == null) {
                         onSuccess.accept(result);
                         advance();
@@ -353,7 +514,15 @@ public final class ReplyArchive {
         return Objects.requireNonNull(index, "the index has not been read");
     }
 
-    private long cutoffMillis() {
+    private long nextNumber() {
+        return numbers.next(platform.currentTimeMillis(), platform.random());
+    }
+
+    private long markCutoffMillis() {
+        return platform.earliestMillis() - replies.retention().markAge().toMillis();
+    }
+
+    private long replyCutoffMillis() {
         return platform.earliestMillis() - replies.retention().maxAge().toMillis();
     }
 }

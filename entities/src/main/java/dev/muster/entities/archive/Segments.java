@@ -23,13 +23,13 @@ final class Segments {
 
     private Segments() {}
 
-    /** Omits the replies to marked keys, which need no archive. */
+    /** Omits the replies to timed keys, which need no archive. */
     static List<List<StoredReply>> pack(List<StoredReply> replies) {
         List<List<StoredReply>> segments = new ArrayList<>();
         List<StoredReply> current = List.of();
         long bytes = 0;
         for (StoredReply reply : replies) {
-            if (reply.key().isMarked()) {
+            if (reply.key().isTimed()) {
                 continue;
             }
             if (current.isEmpty() || current.size() == MAX_REPLIES || bytes >= MAX_SEGMENT_BYTES) {

@@ -197,14 +197,36 @@ public sealed interface DeliveryEntry {
     }
 
     /**
-     * Records how far the entity's replies have been archived; see {@link StoredReplies}.
+     * Records how far the entity's replies and marks have been archived; see {@link StoredReplies}.
      *
-     * @param lostBeforeMillis an unmarked key that was first tried before this time may be neither stored nor archived
+     * @param lostBeforeMillis an untimed key that was first tried before this time may have neither a reply nor a mark
      * @param head null if there is no archive
      * @param lastKey with {@code lastRepliedAtMillis}, identifies the newest reply that is archived; empty for none
+     * @param lastMark the newest mark that has moved to the archive with this write, or 0
+     * @param marks the marks that are not archived; only in a record of the whole state
      */
-    record RepliesArchived(long lostBeforeMillis, @Nullable ArchiveHead head, String lastKey, long lastRepliedAtMillis)
+    record RepliesArchived(
+            long lostBeforeMillis,
+            @Nullable ArchiveHead head,
+            String lastKey,
+            long lastRepliedAtMillis,
+            long lastMark,
+            KeyMarks marks)
             implements DeliveryEntry {
+
+        public RepliesArchived(
+                long lostBeforeMillis, @Nullable ArchiveHead head, String lastKey, long lastRepliedAtMillis) {
+            this(lostBeforeMillis, head, lastKey, lastRepliedAtMillis, 0, KeyMarks.NONE);
+        }
+
+        public RepliesArchived withLastMark(long mark) {
+            return new RepliesArchived(lostBeforeMillis, head, lastKey, lastRepliedAtMillis, mark, marks);
+        }
+
+        RepliesArchived withMarks(KeyMarks all) {
+            return new RepliesArchived(lostBeforeMillis, head, lastKey, lastRepliedAtMillis, lastMark, all);
+        }
+
         public static RepliesArchived of(
                 long lostBeforeMillis, @Nullable ArchiveHead head, @Nullable StoredReply last) {
             return last == null

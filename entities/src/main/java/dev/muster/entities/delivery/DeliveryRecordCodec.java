@@ -121,20 +121,49 @@ public final class DeliveryRecordCodec {
         ArchiveHead head = archive.head();
         out.writeZigzag(archive.lostBeforeMillis()).writeVarint(head == null ? 0 : 1);
         if (head != null) {
-            out.writeFixed64(head.secret().getMostSignificantBits())
-                    .writeFixed64(head.secret().getLeastSignificantBits())
+            ArchiveHead.SegmentRange segments = head.segments();
+            writeSecret(head.indexSecret(), out)
                     .writeZigzag(head.number())
-                    .writeZigzag(head.latestFirstTriedMillis());
+                    .writeZigzag(head.latestFirstTriedMillis())
+                    .writeZigzag(head.latestUsedAtMillis())
+                    .writeVarint(segments == null ? 0 : 1);
+            if (segments != null) {
+                writeSecret(segments.secret(), out).writeZigzag(segments.first()).writeZigzag(segments.last());
+            }
         }
-        out.writeString(archive.lastKey()).writeZigzag(archive.lastRepliedAtMillis());
+        out.writeString(archive.lastKey())
+                .writeZigzag(archive.lastRepliedAtMillis())
+                .writeZigzag(archive.lastMark());
+        archive.marks().write(out);
+    }
+
+    private static FrameWriter writeSecret(UUID secret, FrameWriter out) {
+        return out.writeFixed64(secret.getMostSignificantBits()).writeFixed64(secret.getLeastSignificantBits());
     }
 
     private static RepliesArchived readArchive(FrameReader in) {
-        long lostBeforeMillis = in.readZigzag();
-        ArchiveHead head = in.readVarintAtMost(1) == 0
-                ? null
-                : new ArchiveHead(new UUID(in.readFixed64(), in.readFixed64()), in.readZigzag(), in.readZigzag());
-        return new RepliesArchived(lostBeforeMillis, head, WireFields.readName(in), in.readZigzag());
+        return new RepliesArchived(
+                in.readZigzag(),
+                in.readVarintAtMost(1) == 0 ? null : readArchiveHead(in),
+                WireFields.readName(in),
+                in.readZigzag(),
+                in.readZigzag(),
+                KeyMarks.read(in));
+    }
+
+    private static ArchiveHead readArchiveHead(FrameReader in) {
+        return new ArchiveHead(
+                readSecret(in),
+                in.readZigzag(),
+                in.readZigzag(),
+                in.readZigzag(),
+                in.readVarintAtMost(1) == 0
+                        ? null
+                        : new ArchiveHead.SegmentRange(readSecret(in), in.readZigzag(), in.readZigzag()));
+    }
+
+    private static UUID readSecret(FrameReader in) {
+        return new UUID(in.readFixed64(), in.readFixed64());
     }
 
     private static void writeEntry(DeliveryEntry entry, FrameWriter out) {

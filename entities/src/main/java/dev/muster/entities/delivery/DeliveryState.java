@@ -151,9 +151,28 @@ public final class DeliveryState {
         return replies == null ? null : replies.find(key);
     }
 
-    /** Returns whether a key that is neither stored nor archived is old enough that its request may have run. */
+    /** See {@link StoredReplies#mayHaveForgotten}. */
     public boolean mayHaveForgotten(IdempotencyKey key) {
         return replies != null && replies.mayHaveForgotten(key);
+    }
+
+    /**
+     * Returns what has to stay of the idempotency keys when the entity is erased: their marks, and the archive's index. The
+     * record is to be applied to a state without replies. It has no key, reply or fingerprint, and cannot decrypt any.
+     *
+     * @param ofErasingWrite the replies that the erasing write would have stored
+     */
+    public DeliveryRecord keysAfterErasure(List<StoredReply> ofErasingWrite) {
+        return repliesOrEmpty().toErasedRecord(ofErasingWrite);
+    }
+
+    /** Returns the time from which nothing of {@link #keysAfterErasure} is needed, or 0 if that is empty. */
+    public long keysExpireAtMillis(List<StoredReply> ofErasingWrite) {
+        return repliesOrEmpty().marksExpireAtMillis(ofErasingWrite);
+    }
+
+    private StoredReplies repliesOrEmpty() {
+        return replies == null ? new StoredReplies(retention, clock) : replies;
     }
 
     /** Returns the stored replies, or null if the entity has never had one. */

@@ -170,7 +170,7 @@ public final class FirstRecordFormat {
             UUID secret = archive.secret();
             ArchiveHead head = secret == null
                     ? null
-                    : new ArchiveHead(secret, archive.blockNumber(), archive.latestFirstTriedMillis());
+                    : ArchiveHead.inFirstFormat(secret, archive.blockNumber(), archive.latestFirstTriedMillis());
             return new RepliesArchived(
                     archive.lostBeforeMillis(), head, archive.lastKey(), archive.lastRepliedAtMillis());
         }

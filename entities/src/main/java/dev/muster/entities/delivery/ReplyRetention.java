@@ -13,12 +13,14 @@ public record ReplyRetention(Duration maxAge, int maxReplies) {
     /** The same defaults as in {@code reference.conf}. */
     public static final ReplyRetention DEFAULT = new ReplyRetention(Duration.ofHours(1), 10_000);
 
-    /** The number of archived keys at which an entity refuses new ones. */
+    /** The number of archived keys at which an entity drops its oldest marks. If all have replies, it refuses new keys. */
     public static final int MAX_ARCHIVED_KEYS = 1_000_000;
 
     /** The approximate total size of an entity's stored replies above which the oldest are archived. */
     static final int MAX_BYTES = 8 << 20;
 
+    private static final Duration MIN_MARK_AGE = Duration.ofHours(24);
+    private static final int MAX_UNARCHIVED_MARKS = 1000;
     private static final int MAX_REPLIES_PER_DURABLE_ENTITY = 200;
     private static final int MIN_INBOX_SENDERS = 10;
     private static final int MIN_OUTBOX_MESSAGES = 1000;
@@ -31,6 +33,16 @@ public record ReplyRetention(Duration maxAge, int maxReplies) {
         if (maxReplies < 1 || maxReplies > 1_000_000) {
             throw new IllegalArgumentException("muster.once.most must be from 1 to 1000000, was " + maxReplies);
         }
+    }
+
+    /** Returns how long after its reply a key is refused. */
+    public Duration markAge() {
+        return maxAge.compareTo(MIN_MARK_AGE) > 0 ? maxAge : MIN_MARK_AGE;
+    }
+
+    /** Returns the number of {@link KeyMarks} above which they are archived. */
+    int maxMarks() {
+        return Math.min(MAX_UNARCHIVED_MARKS, maxReplies / 2);
     }
 
     /** Returns the number of senders above which an inbox starts evicting its oldest entries. */

@@ -1,5 +1,6 @@
 package dev.muster.entities.delivery;
 
+import java.util.Collection;
 import dev.muster.entities.delivery.DeliveryEntry.RepliesArchived;
 import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.membership.threads.ClockRange;
@@ -16,20 +17,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * The newest replies of one entity to requests with an idempotency key, which are stored with its state or its events.
  *
- * <p>A request whose reply is gone would look new and run twice. So a reply leaves only in one of three ways:
+ * <p>A request whose reply is gone would look new and run twice. So a reply leaves only in one of these ways:
  *
  * <pre>
  * the reply                    leaves                        and a retry
- * is older than the retention  with the next write           is refused if it has the time of its first attempt
- * has a marked key             when there are too many       is refused, because the key has that time
+ * is older than the retention  with the next write           is refused, because the key has left a mark
+ * is erased                    with the erasure              likewise
+ * has a timed key              when there are too many       is refused, because the key has the time of its first attempt
  * has any other key            likewise, once it is archived gets the reply from the archive
  * </pre>
  *
- * <p>The archive is written in the background, so the replies can exceed their limit for a moment. Its writer then
+ * <p>The {@link KeyMarks} also move to the archive when there are too many, which keeps the cost of a write flat. The
+ * archive is written in the background, so replies and marks can exceed their limits for a moment. Its writer then
  * {@linkplain #propose proposes} a {@link RepliesArchived}, which takes effect with the entity's next write.
  *
  * <p>Two watermarks recognize late retries. Each lies just above the latest first attempt of certain keys: one covers all
- * that have left, and the other only the unmarked keys that are not in the archive. In data without the second, such as
+ * that have left, and the other only the untimed keys that have no mark anymore. In data without the second, such as
  * that of 439c92586, the first takes its place.
  *
  * <p>Not thread safe; a {@link DeliveryState} owns it.
@@ -64,6 +67,7 @@ public final class StoredReplies {
     /** The renewed replies that no write has stored yet. */
     private Map<String, StoredReply> renewed = Map.of();
 
+    private KeyMarks marks = KeyMarks.NONE;
     private long totalBytes;
     private long evictedBeforeMillis;
     private long lostBeforeMillis;
@@ -85,17 +89,21 @@ public final class StoredReplies {
         return reply == null ? archived.get(key.text()) : reply;
     }
 
-    /** Returns whether a key that is neither here nor in the archive is old enough that its request may have run. */
+    /** Returns whether a key whose reply is neither here nor in the archive has a mark here, or is old enough to have lost it. */
     public boolean mayHaveForgotten(IdempotencyKey key) {
-        return key.isMarked()
-                ? key.effectiveFirstTriedMillis() < evictedBeforeMillis
-                : key.firstTriedMillis()
-                        < Math.max(lostBeforeMillis, proposal == null ? 0 : proposal.lostBeforeMillis());
+        long watermarkMillis = key.isTimed()
+                ? evictedBeforeMillis
+                : Math.max(lostBeforeMillis, proposal == null ? 0 : proposal.lostBeforeMillis());
+        return key.effectiveFirstTriedMillis() < watermarkMillis
+                || (!marks.isEmpty() && marks.refuses(key, markCutoffMillis(Long.MAX_VALUE)));
     }
 
     /** Applies the replies, the watermark and the state of the archive in a record that has been stored. */
     void apply(DeliveryRecord stored, @Nullable RepliesArchived archive) {
         evictedBeforeMillis = Math.max(evictedBeforeMillis, stored.evictedBeforeMillis());
+        if (archive != null && !archive.marks().isEmpty()) {
+            marks = archive.marks();
+        }
         stored.replies().forEach(this::add);
         if (!renewed.isEmpty()) {
             stored.replies().forEach(reply -> renewed.remove(reply.key().text()));
@@ -106,6 +114,11 @@ public final class StoredReplies {
         }
         lostBeforeMillis = Math.max(lostBeforeMillis, archive.lostBeforeMillis());
         head = archive.head();
+        if (archive.lastMark() != 0) {
+            // Timed keys are not looked up in the archive, so the watermark has to cover those that an erasure has marked.
+            evictedBeforeMillis = Math.max(evictedBeforeMillis, marks.latestFirstTriedMillis() + 1);
+            marks = marks.after(archive.lastMark());
+        }
         proposal = archive.equals(proposal) ? null : proposal;
         StoredReply last = unarchived.get(archive.lastKey());
         if (last != null && last.repliedAtMillis() == archive.lastRepliedAtMillis()) {
@@ -157,7 +170,6 @@ public final class StoredReplies {
         unarchived.put(storedReply.key().text(), storedReply);
         totalBytes += storedReply.estimatedBytes();
         removeExpired(storedReply.repliedAtMillis());
-        evictExcess();
     }
 
     private void remove(String key) {
@@ -176,22 +188,48 @@ public final class StoredReplies {
         lastArchived = last;
     }
 
-    /** Drops the replies whose retention time has passed. The given time may be that of a node with a wrong clock. */
+    /** Drops the replies and marks whose time has passed. The given time may be that of a node with a wrong clock. */
     public void removeExpired(long nowMillis) {
         long maxAgeMillis = retention.maxAge().toMillis();
         while (size() > 0
                 && oldestReply().repliedAtMillis() < nowMillis - maxAgeMillis
                 && oldestReply().repliedAtMillis() < clock.earliestMillis() - maxAgeMillis) {
-            forget(oldestReply());
+            expire(oldestReply());
         }
+        while (!marks.isEmpty()) {
+            KeyMarks.Group expired = marks.findExpired(markCutoffMillis(nowMillis));
+            if (expired == null) {
+                break;
+            }
+            marks = marks.without(expired);
+            evictedBeforeMillis = Math.max(evictedBeforeMillis, expired.firstTriedMillis() + 1);
+            lostBeforeMillis = Math.max(lostBeforeMillis, expired.firstTriedMillis() + 1);
+        }
+        evictExcess();
+    }
+
+    private long markCutoffMillis(long nowMillis) {
+        return Math.min(nowMillis, clock.earliestMillis()) - retention.markAge().toMillis();
+    }
+
+    private void expire(StoredReply reply) {
+        if (!reply.key().isTimed() && !archived.containsKey(reply.key().text()) && needsMark(reply)) {
+            marks = marks.plus(List.of(reply));
+        }
+        evict(reply);
+    }
+
+    /** The key of a rejoining request is Muster's own, and can never start anything. */
+    private static boolean needsMark(StoredReply reply) {
+        return !reply.key().isForRejoin();
     }
 
     private void evictExcess() {
-        while (needsArchiving()) {
+        while (hasTooManyReplies()) {
             StoredReply next = chooseReplyToEvict();
             if (archived.containsKey(next.key().text())) {
                 evict(next);
-            } else if (next.key().isMarked()
+            } else if (next.key().isTimed()
                     || size() > backedUpSize() + MAX_EXCESS_REPLIES
                     || totalBytes > MAX_TOTAL_BYTES) {
                 forget(next);
@@ -211,40 +249,41 @@ public final class StoredReplies {
      */
     private StoredReply chooseReplyToEvict() {
         StoredReply oldest = oldestReply();
-        if (latestTimeOf(oldest) <= oldest.repliedAtMillis()) {
+        if (oldest.latestFirstTriedMillis() <= oldest.repliedAtMillis()) {
             return oldest;
         }
         return Stream.concat(archived.values().stream(), unarchived.values().stream())
                 .limit(Math.min(MAX_EVICTION_CANDIDATES, size() / 2))
-                .min(Comparator.comparingLong(StoredReplies::latestTimeOf))
+                .min(Comparator.comparingLong(StoredReply::latestFirstTriedMillis))
                 .orElse(oldest);
-    }
-
-    private static long latestTimeOf(StoredReply reply) {
-        return Math.max(reply.key().firstTriedMillis(), reply.key().effectiveFirstTriedMillis());
     }
 
     private void evict(StoredReply storedReply) {
         remove(storedReply.key().text());
-        evictedBeforeMillis = Math.max(evictedBeforeMillis, latestTimeOf(storedReply) + 1);
+        evictedBeforeMillis = Math.max(evictedBeforeMillis, storedReply.latestFirstTriedMillis() + 1);
     }
 
     private void forget(StoredReply storedReply) {
         evict(storedReply);
-        if (!storedReply.key().isMarked()) {
-            lostBeforeMillis = Math.max(lostBeforeMillis, latestTimeOf(storedReply) + 1);
+        if (!storedReply.key().isTimed()) {
+            lostBeforeMillis = Math.max(lostBeforeMillis, storedReply.latestFirstTriedMillis() + 1);
         }
     }
 
-    /** Returns whether there are too many replies, which lasts only while the oldest are not archived. */
+    /** Returns whether there are too many replies or marks. */
     public boolean needsArchiving() {
+        return hasTooManyReplies() || marks.size() > retention.maxMarks();
+    }
+
+    /** Returns whether there are too many replies, which lasts only while the oldest are not archived. */
+    public boolean hasTooManyReplies() {
         return size() > retention.maxReplies() || (totalBytes > ReplyRetention.MAX_BYTES && size() > 1);
     }
 
     /** Returns whether new requests have to wait until the archive has taken some replies. */
     public boolean isBackedUp() {
         return proposal == null
-                && needsArchiving()
+                && hasTooManyReplies()
                 && (size() > backedUpSize() || totalBytes > ReplyRetention.MAX_BYTES);
     }
 
@@ -255,6 +294,11 @@ public final class StoredReplies {
     /** Returns the oldest replies that are not archived, up to a number. */
     public List<StoredReply> oldestUnarchived(int maxCount) {
         return unarchived.values().stream().limit(maxCount).toList();
+    }
+
+    /** Returns the marks that are not archived. */
+    public KeyMarks marks() {
+        return marks;
     }
 
     /** Returns the archive that the entity's data refers to, or null. */
@@ -277,10 +321,44 @@ public final class StoredReplies {
         List<StoredReply> replies = new ArrayList<>(size());
         replies.addAll(archived.values());
         replies.addAll(unarchived.values());
-        if (head != null || lostBeforeMillis != evictedBeforeMillis) {
-            entries.add(RepliesArchived.of(lostBeforeMillis, head, archived.isEmpty() ? null : lastArchived));
+        if (head != null || lostBeforeMillis != evictedBeforeMillis || !marks.isEmpty()) {
+            entries.add(RepliesArchived.of(lostBeforeMillis, head, archived.isEmpty() ? null : lastArchived)
+                    .withMarks(marks));
         }
         return new DeliveryRecord(evictedBeforeMillis, replies, entries);
+    }
+
+    /** See {@link DeliveryState#keysAfterErasure}. */
+    DeliveryRecord toErasedRecord(List<StoredReply> ofErasingWrite) {
+        if (marksExpireAtMillis(ofErasingWrite) == 0) {
+            return DeliveryRecord.EMPTY;
+        }
+        // An index in the first format cannot be searched without the secret of the replies, so it goes with them.
+        boolean losesIndex = head != null && head.hasFirstFormat();
+        RepliesArchived archive = RepliesArchived.of(
+                losesIndex ? Math.max(lostBeforeMillis, evictedBeforeMillis) : lostBeforeMillis,
+                head == null || losesIndex ? null : head.withSegments(null),
+                null);
+        return new DeliveryRecord(
+                evictedBeforeMillis,
+                List.of(),
+                List.of(archive.withMarks(
+                        marks.plus(repliesToMark(ofErasingWrite).toList()))));
+    }
+
+    /** See {@link DeliveryState#keysExpireAtMillis}. */
+    long marksExpireAtMillis(List<StoredReply> ofErasingWrite) {
+        long latestMillis = repliesToMark(ofErasingWrite)
+                .mapToLong(StoredReply::repliedAtMillis)
+                .reduce(Math.max(evictedBeforeMillis, marks.latestUsedAtMillis()), Math::max);
+        latestMillis = Math.max(latestMillis, head == null ? 0 : head.latestUsedAtMillis());
+        return latestMillis == 0 ? 0 : latestMillis + retention.markAge().toMillis() + 1;
+    }
+
+    private Stream<StoredReply> repliesToMark(List<StoredReply> ofErasingWrite) {
+        return Stream.of(archived.values(), unarchived.values(), ofErasingWrite)
+                .flatMap(Collection::stream)
+                .filter(StoredReplies::needsMark);
     }
 
     int size() {

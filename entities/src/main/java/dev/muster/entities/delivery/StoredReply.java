@@ -10,6 +10,11 @@ import dev.muster.entities.foundation.request.IdempotencyKey;
  * @param repliedAtMillis the time of the reply, in epoch milliseconds
  */
 public record StoredReply(IdempotencyKey key, String requestName, long repliedAtMillis, EncodedReply answer) {
+    /** Returns the later of the times that the caller and a timed key state for the first attempt. */
+    public long latestFirstTriedMillis() {
+        return Math.max(key.firstTriedMillis(), key.effectiveFirstTriedMillis());
+    }
+
     public int estimatedBytes() {
         return 100
                 + 2 * key.text().length()

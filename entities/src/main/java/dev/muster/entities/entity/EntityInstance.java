@@ -275,7 +275,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     /** Lets the archive of replies follow a write or an erasure that has committed. */
     void updateArchive(boolean isErased) {
         if (archive != null && (isErased || !archive.isCurrent())) {
-            archive.archive().discard();
+            archive.archive().discard(isErased);
             archive = null;
         }
         if (archive == null && !isErased) {
@@ -342,6 +342,9 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         walk.addRoot(behavior.stateIfPresent());
         walk.addRoot(behavior.pendingState());
         walk.addRoot(tracker);
+        if (archive != null) {
+            archive.archive().addRootsTo(walk);
+        }
         walk.addRoot(storage.retainedData());
     }
 

@@ -141,7 +141,10 @@ public record KeyedRequests(TypeProtocol protocol) {
             // This check precedes the next one, whose rejection would imply that the request has never run.
             boolean mayHaveRun = known.archived().mayHaveRun() || (stored != null && stored.mayHaveForgotten(key));
             if (mayHaveRun && !handlers.isRepeatedStart(request)) {
-                return forgotten(copy, key, "has discarded replies that are newer than");
+                return new Answer(EncodedReply.failure(
+                        ReplyStatus.FORGOTTEN,
+                        copy.label() + " has no reply for the idempotency key [" + key.text()
+                                + "], which has been used or is too old to check, so this request may have run"));
             }
             if (key.effectiveFirstTriedMillis() > nowMillis + DeliveryTracker.MAX_CLOCK_SKEW.toMillis()) {
                 return new Answer(

@@ -1,7 +1,14 @@
 package dev.muster.entities.archive;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.UUID;
+import dev.muster.entities.delivery.DeliveryRecordCodec;
+import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.threads.ClockRange;
 import dev.muster.entities.delivery.ArchiveLookup;
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.delivery.DeliveryRecord;
@@ -44,15 +51,20 @@ class ReplyArchiveTest {
     private final Queue<Runnable> steps = new ArrayDeque<>();
     private long nowMillis = 1_800_000_000_000L;
     private final SystemStore store = new SystemStore(blobs, StoreLimits.NONE, clock(), Runnable::run);
-    private DeliveryState state = new DeliveryState(RETENTION, 1);
+    private DeliveryState state = newState();
     private ReplyArchive archive;
     private int keyCount;
 
     private static final class Blobs extends StubStore {
-        final NavigableMap<Long, Snapshot> byNumber = new TreeMap<>();
+        final NavigableMap<Long, Snapshot> segments = new TreeMap<>();
+        final NavigableMap<Long, Snapshot> blocks = new TreeMap<>();
         long writtenBytes;
         int reads;
         boolean isDown;
+
+        NavigableMap<Long, Snapshot> of(String id) {
+            return id.contains("#marks|") ? blocks : segments;
+        }
 
         @Override
         public Journal openJournal(String persistenceId) {
@@ -62,7 +74,7 @@ class ReplyArchiveTest {
         @Override
         public CompletableFuture<Optional<Snapshot>> loadSnapshot(String id, SnapshotRange range) {
             reads++;
-            return CompletableFuture.completedFuture(Optional.ofNullable(byNumber.get(range.maxSequenceNr())));
+            return CompletableFuture.completedFuture(Optional.ofNullable(of(id).get(range.maxSequenceNr())));
         }
 
         @Override
@@ -71,13 +83,13 @@ class ReplyArchiveTest {
                 return CompletableFuture.failedFuture(new IOException("the store is down"));
             }
             writtenBytes += ((byte[]) snapshot.state()).length;
-            assertThat(byNumber.put(snapshot.sequenceNr(), snapshot)).isNull();
+            assertThat(of(snapshot.id()).put(snapshot.sequenceNr(), snapshot)).isNull();
             return CompletableFuture.completedFuture(true);
         }
 
         @Override
         public CompletableFuture<?> deleteSnapshots(String id, SnapshotRange range) {
-            byNumber.subMap(range.minSequenceNr(), true, range.maxSequenceNr(), true)
+            of(id).subMap(range.minSequenceNr(), true, range.maxSequenceNr(), true)
                     .clear();
             return CompletableFuture.completedFuture(true);
         }
@@ -160,7 +172,7 @@ class ReplyArchiveTest {
     @Test
     void a_lost_segment_refuses_only_its_own_keys() {
         addKeys(1000, Duration.ZERO);
-        blobs.byNumber.pollFirstEntry();
+        blobs.segments.pollFirstEntry();
 
         assertThat(find(key(0))).isEqualTo(ArchiveLookup.FORGOTTEN);
         assertThat(isKnown(key(500))).isTrue();
@@ -182,6 +194,140 @@ class ReplyArchiveTest {
         assertThat(stored.replies()).hasSizeGreaterThanOrEqualTo(RETENTION.maxReplies());
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 20, 150, 1000})
+    void a_key_is_refused_for_a_day_and_then_free_at_any_rate(int keysPerHour) {
+        addKeysOneByOne(30 * keysPerHour, Duration.ofHours(1).dividedBy(keysPerHour));
+        restart();
+
+        assertThat(IntStream.range(0, 5 * keysPerHour - 1)).noneMatch(number -> isRefused(key(number)));
+        assertThat(IntStream.range(6 * keysPerHour, 29 * keysPerHour - 1)).allMatch(number -> isRefused(key(number)));
+        assertThat(IntStream.range(29 * keysPerHour, keyCount)).allMatch(number -> isKnown(key(number)));
+        assertThat(IntStream.range(keyCount, keyCount + 1000)).noneMatch(number -> isRefused(key(number)));
+    }
+
+    @Test
+    void marks_add_at_most_a_kilobyte_to_the_data_of_a_durable_entity() {
+        addKeysOneByOne(100, Duration.ofSeconds(36));
+        int withoutMarks = storedBytes().length;
+
+        for (int number = 0; number < 3000; number++) {
+            addKeysOneByOne(1, Duration.ofSeconds(36));
+            assertThat(storedBytes().length).isLessThan(withoutMarks + 1200);
+        }
+    }
+
+    @Test
+    void an_entity_with_few_keys_needs_no_archive_for_their_marks() {
+        addKeysOneByOne(200, Duration.ofMinutes(20));
+
+        assertThat(blobs.writtenBytes).isZero();
+    }
+
+    @Test
+    void the_stored_blobs_stop_growing_after_a_day() {
+        addKeys(30_000, Duration.ofMinutes(6));
+        int blocks = blobs.blocks.size();
+
+        addKeys(60_000, Duration.ofMinutes(6));
+
+        assertThat(blobs.blocks).hasSizeLessThanOrEqualTo(blocks + 1);
+        assertThat(BlobNumbers.millisOf(blobs.segments.firstKey()))
+                .isGreaterThan(nowMillis - Duration.ofMinutes(90).toMillis());
+    }
+
+    @Test
+    @Tag("extended")
+    void the_oldest_marks_make_room_for_the_keys_of_a_hot_entity() {
+        IdempotencyKey first = key(0);
+
+        addKeys(1_200_000, Duration.ofMillis(400));
+
+        assertThat(find(key(-1))).isEqualTo(ArchiveLookup.NEW_KEY);
+        assertThat(blobs.blocks).hasSizeLessThan(ReplyRetention.MAX_ARCHIVED_KEYS / 7800);
+        assertThat(isRefused(key(250_000))).isTrue();
+        assertThat(isRefused(key(0))).isFalse();
+        assertThat(isRefused(first)).as("a retry that states its time").isTrue();
+    }
+
+    @Test
+    void an_erasure_keeps_the_marks_of_stored_and_archived_keys_without_a_read() {
+        addKeys(1000, Duration.ZERO);
+        restart();
+
+        state.keysAfterErasure(List.of());
+        assertThat(blobs.reads).isZero();
+        erase();
+
+        assertThat(IntStream.range(0, 1000)).allMatch(number -> isRefused(key(number)));
+        assertThat(isRefused(key(-1))).isFalse();
+        assertThat(blobs.segments).isEmpty();
+    }
+
+    @Test
+    void an_erasure_keeps_neither_a_key_nor_the_secret_of_the_replies() {
+        addKeys(1000, Duration.ZERO);
+        UUID secret = state.replies().head().segments().secret();
+        String storedSecret = new String(
+                new FrameWriter(1).writeFixed64(secret.getMostSignificantBits()).toBytes(), 1, 8, ISO_8859_1);
+        assertThat(new String(storedBytes(), ISO_8859_1)).contains("key-", storedSecret);
+
+        erase();
+
+        assertThat(new String(storedBytes(), ISO_8859_1)).doesNotContain("key-", "Add", storedSecret);
+    }
+
+    @Test
+    void the_keys_of_each_life_stay_apart_across_erasures() {
+        addKeys(1000, Duration.ZERO);
+        erase();
+        addKeys(1000, Duration.ZERO);
+        erase();
+        addKeys(1000, Duration.ZERO);
+        restart();
+
+        assertThat(IntStream.range(0, 2000)).allMatch(number -> isRefused(key(number)));
+        assertThat(IntStream.range(2000, 3000)).allMatch(number -> isKnown(key(number)));
+    }
+
+    @Test
+    void the_marks_of_an_erasure_end_at_the_announced_time() {
+        addKeys(1000, Duration.ZERO);
+        long expiryMillis = state.keysExpireAtMillis(List.of());
+        assertThat(expiryMillis - nowMillis).isBetween(86_400_000L, 86_401_000L);
+        erase();
+
+        nowMillis = expiryMillis - 1000;
+        assertThat(IntStream.range(0, 1000)).allMatch(number -> isRefused(key(number)));
+        nowMillis = expiryMillis;
+        assertThat(IntStream.range(0, 1000)).noneMatch(number -> isRefused(key(number)));
+    }
+
+    @Test
+    void an_erasure_refuses_only_the_timed_keys_that_were_used() {
+        IdempotencyKey used = new IdempotencyKey("muster-once:" + nowMillis + ":a", 0);
+        commit(List.of(new StoredReply(used, "Add", nowMillis, EncodedReply.success(Cbor.EMPTY))));
+
+        erase();
+
+        assertThat(isRefused(used)).isTrue();
+        assertThat(isRefused(new IdempotencyKey("muster-once:" + nowMillis + ":b", 0)))
+                .isFalse();
+    }
+
+    @Test
+    void an_erased_timed_key_stays_refused_when_its_mark_is_archived() {
+        IdempotencyKey used = new IdempotencyKey("muster-once:" + nowMillis + ":a", 0);
+        addKeys(100, Duration.ZERO);
+        commit(List.of(new StoredReply(used, "Add", nowMillis, EncodedReply.success(Cbor.EMPTY))));
+
+        erase();
+        commit(List.of());
+
+        assertThat(state.replies().marks().isEmpty()).isTrue();
+        assertThat(isRefused(used)).isTrue();
+    }
+
     private IdempotencyKey key(int number) {
         return new IdempotencyKey("key-" + number, nowMillis);
     }
@@ -197,6 +343,7 @@ class ReplyArchiveTest {
     }
 
     private void commit(List<StoredReply> replies) {
+        state.expireReplies(nowMillis);
         state.onWriteStored(state.prepareWrite(List.of(), replies, 0));
         archive = archive == null ? open() : archive;
         archive.afterCommit();
@@ -205,9 +352,43 @@ class ReplyArchiveTest {
 
     private void restart() {
         DeliveryRecord stored = state.toFullRecord();
-        state = new DeliveryState(RETENTION, 1);
+        state = newState();
         state.apply(stored);
         archive = open();
+    }
+
+    private void erase() {
+        DeliveryRecord remains = state.keysAfterErasure(List.of());
+        archive.discard(false);
+        state = newState();
+        state.apply(remains);
+        archive = open();
+        archive.afterCommit();
+        runSteps();
+    }
+
+    private DeliveryState newState() {
+        return new DeliveryState(RETENTION, 1, ClockRange.exactly(() -> nowMillis));
+    }
+
+    private void addKeysOneByOne(int count, Duration interval) {
+        for (int added = 0; added < count; added++) {
+            nowMillis += interval.toMillis();
+            commit(List.of(new StoredReply(key(keyCount++), "Add", nowMillis, EncodedReply.success(Cbor.EMPTY))));
+        }
+    }
+
+    private boolean isRefused(IdempotencyKey key) {
+        ArchiveLookup archived = find(key);
+        return state.findStoredReply(key) == null
+                && archived.reply() == null
+                && (archived.mayHaveRun() || state.mayHaveForgotten(key));
+    }
+
+    private byte[] storedBytes() {
+        FrameWriter out = new FrameWriter(DeliveryRecordCodec.VERSION);
+        DeliveryRecordCodec.write(state.toFullRecord(), out);
+        return out.toBytes();
     }
 
     private ReplyArchive open() {

@@ -44,6 +44,31 @@ class ClockJumpTest {
     }
 
     @Test
+    void a_key_is_refused_for_a_whole_day_after_the_clock_has_jumped_forward() {
+        store(KEY, wallMillis);
+        pass(Duration.ofHours(2));
+
+        wallMillis += 2 * DAY_MILLIS;
+
+        pass(Duration.ofHours(21));
+        assertThat(state.mayHaveForgotten(new IdempotencyKey(KEY.text(), wallMillis))).isTrue();
+        pass(Duration.ofHours(2));
+        assertThat(state.mayHaveForgotten(new IdempotencyKey(KEY.text(), wallMillis))).isFalse();
+    }
+
+    @Test
+    void a_key_is_refused_for_a_whole_day_after_the_clock_has_jumped_back() {
+        store(KEY, wallMillis);
+        pass(Duration.ofHours(2));
+
+        wallMillis -= 2 * DAY_MILLIS;
+
+        pass(Duration.ofHours(21));
+        assertThat(state.mayHaveForgotten(new IdempotencyKey(KEY.text(), wallMillis))).isTrue();
+        assertThat(state.mayHaveForgotten(new IdempotencyKey("new", wallMillis))).isFalse();
+    }
+
+    @Test
     void a_reply_from_an_owner_with_a_fast_clock_does_not_expire_the_earlier_ones() {
         store(KEY, wallMillis);
 

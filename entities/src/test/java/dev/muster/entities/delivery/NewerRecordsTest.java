@@ -91,7 +91,7 @@ class NewerRecordsTest {
                 new ReminderRemoved("muster-pipes 5"),
                 new ProcessContext(ANN),
                 new PipeEpoch(9),
-                new RepliesArchived(1, new ArchiveHead(new UUID(2, 3), 4, 5), "k", 6));
+                new RepliesArchived(1, ArchiveHead.inFirstFormat(new UUID(2, 3), 4, 5), "k", 6));
 
         byte[] bytes = encode(stored);
 

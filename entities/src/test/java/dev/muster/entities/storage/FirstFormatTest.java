@@ -91,7 +91,7 @@ class FirstFormatTest {
                         new ReminderRemoved("muster-erased 5"),
                         new ProcessContext(ANN),
                         new PipeEpoch(9),
-                        new RepliesArchived(1, new ArchiveHead(new UUID(2, -3), 4, 5), "a key", 6));
+                        new RepliesArchived(1, ArchiveHead.inFirstFormat(new UUID(2, -3), 4, 5), "a key", 6));
         assertThat(storeAgain(new StoredState(RING, read)).deliveryState()).isEqualTo(read);
     }
 

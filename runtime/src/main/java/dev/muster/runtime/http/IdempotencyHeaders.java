@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the idempotency key of a request and the time of its first attempt, for the HTTP API, routes and Spring.
  *
- * <p>The time is that of a {@linkplain IdempotencyKey#isMarked marked key}, or else the one that a header states, or else
+ * <p>The time is that of a {@linkplain IdempotencyKey#isTimed timed key}, or else the one that a header states, or else
  * the request's arrival. A UUIDv7 does not count, because it may be a business id that is older than its first attempt.
  */
 public final class IdempotencyHeaders {
@@ -23,7 +23,7 @@ public final class IdempotencyHeaders {
     /** Dates the first attempt with a duration, for a caller whose clock may be wrong. */
     public static final String AGE = "Idempotency-Age-Ms";
 
-    /** The response header with the node's clock, in epoch milliseconds, by which a page dates its marked keys. */
+    /** The response header with the node's clock, in epoch milliseconds, by which a page dates its timed keys. */
     public static final String NODE_TIME = "Muster-Time-Ms";
 
     /** The response header which shows that the handler has passed the key to an entity, so that a page may retry. */
@@ -68,7 +68,7 @@ public final class IdempotencyHeaders {
             throw new IllegalArgumentException("the time of the first attempt, " + stated
                     + ", is more than a minute in the future; check the caller's clock");
         }
-        // The time in a marked key takes precedence over the headers.
+        // The time in a timed key takes precedence over the headers.
         long firstTriedMillis = new IdempotencyKey(text, stated.toEpochMilli()).effectiveFirstTriedMillis();
         return new OutsideCalls.Key(text, Instant.ofEpochMilli(firstTriedMillis));
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The caller's key for a request that must be executed at most once, however often it is sent.
  *
- * <p>A <em>marked</em> key has the form {@code muster-once:MILLIS:RANDOM}. Muster's own clients make such keys, with the
+ * <p>A <em>timed</em> key has the form {@code muster-once:MILLIS:RANDOM}. Muster's own clients make such keys, with the
  * time of the first attempt in the text. Every retry thus has that time, so an entity may forget the key early and still
  * refuse a late retry. It keeps any other key for the whole retention.
  *
@@ -23,8 +23,8 @@ public record IdempotencyKey(
     public static final int MAX_LENGTH = 200;
 
     private static final String REJOIN_PREFIX = "$rejoin/";
-    private static final String MARK = "muster-once:";
-    private static final Pattern MARKED = Pattern.compile(MARK + "([0-9]{1,18}):.+");
+    private static final String TIMED_PREFIX = "muster-once:";
+    private static final Pattern TIMED = Pattern.compile(TIMED_PREFIX + "([0-9]{1,18}):.+");
 
     public IdempotencyKey {
         if (text.isEmpty() || text.length() > MAX_LENGTH) {
@@ -47,14 +47,14 @@ public record IdempotencyKey(
         return new IdempotencyKey(REJOIN_PREFIX + Long.toHexString(uniqueNumber), 0);
     }
 
-    public boolean isMarked() {
-        return text.startsWith(MARK) && MARKED.matcher(text).matches();
+    public boolean isTimed() {
+        return text.startsWith(TIMED_PREFIX) && TIMED.matcher(text).matches();
     }
 
-    /** Returns the time of the first attempt. The text of a marked key takes precedence over what its caller has stated. */
+    /** Returns the time of the first attempt. The text of a timed key takes precedence over what its caller has stated. */
     public long effectiveFirstTriedMillis() {
-        Matcher marked = text.startsWith(MARK) ? MARKED.matcher(text) : null;
-        return marked != null && marked.matches() ? Long.parseLong(marked.group(1)) : firstTriedMillis;
+        Matcher timed = text.startsWith(TIMED_PREFIX) ? TIMED.matcher(text) : null;
+        return timed != null && timed.matches() ? Long.parseLong(timed.group(1)) : firstTriedMillis;
     }
 
     public boolean isForRejoin() {

@@ -120,7 +120,8 @@ public final class RequestFingerprint {
         return digest(text.toString().getBytes(StandardCharsets.UTF_8)) | Long.MIN_VALUE;
     }
 
-    private static long digest(byte[] content) {
+    /** Returns the first 64 bits of the SHA-256 digest. */
+    public static long digest(byte[] content) {
         try {
             return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(content))
                     .getLong();
