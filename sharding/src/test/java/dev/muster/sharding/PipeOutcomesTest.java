@@ -4,6 +4,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -12,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,10 +41,6 @@ class PipeOutcomesTest {
 
         record Touch() implements Request<Job, Void> {}
 
-        record LookUp() implements Request<Job, Void> {}
-
-        record CallThroughHelper() implements Request<Job, Void> {}
-
         record Crash() implements Request<Job, Void> {}
 
         record Erase() implements Request<Job, Void> {}
@@ -72,14 +68,6 @@ class PipeOutcomesTest {
                 callers.replyAll(ended.outcome());
                 return save(state() + ended.outcome()).thenDone();
             });
-            on(LookUp.class, lookUp -> {
-                lookUp();
-                return done();
-            });
-            on(CallThroughHelper.class, call -> {
-                callWith(Ended::new);
-                return done();
-            });
             on(Get.class, get -> reply(state()));
             on(Touch.class, touch -> save(state()).thenDone());
             on(Crash.class, crash -> {
@@ -92,14 +80,14 @@ class PipeOutcomesTest {
             pipe(CompletableFuture.completedFuture(true), found -> new Touch());
         }
 
-        private void callWith(Function<String, Request<Job, Void>> request) {
+        private void failAfter(Duration delay, boolean handlerThrows) {
             CompletableFuture<String> call = new CompletableFuture<>();
-            test.calls.add(call);
-            pipe(call, request);
-        }
-
-        private void tellSelf(Request<Job, Void> request) {
-            self().tell(request);
+            test.app.cluster().submitAfter(delay, () -> call.completeExceptionally(new IllegalStateException("down")));
+            if (handlerThrows) {
+                pipe(call, Ended::new, failure -> new Crash());
+            } else {
+                pipe(call, Ended::new);
+            }
         }
 
         private void call() {
@@ -189,50 +177,34 @@ class PipeOutcomesTest {
     }
 
     @Test
-    void a_pipe_that_cannot_follow_fails_with_an_unknown_outcome_at_the_stop_deadline() {
+    void a_keyed_request_that_outlasts_the_stop_deadline_is_forgotten_and_its_result_follows() {
         CompletionStage<String> reply = job.once("key").ask(new Job.CallAndReply(), ofSeconds(60));
         app.advance(Duration.ofMillis(100));
 
         assertThat(move()).isBetween(ofSeconds(10), ofSeconds(11));
         calls.get(0).complete("late");
 
-        assertThat(app.await(reply)).isEqualTo("UNKNOWN");
-        assertThat(outcomes()).isEqualTo("UNKNOWN");
+        assertThatThrownBy(() -> app.await(reply)).hasCauseInstanceOf(RequestForgotten.class);
+        assertThat(outcomes()).isEqualTo("late");
     }
 
-    @Test
-    void a_result_is_dropped_if_the_next_owner_has_started_the_work_again() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_result_arrives_although_on_activate_has_started_a_pipe_with_the_same_method(boolean moves) {
+        job.await(new Job.Call());
         callsOnActivate = true;
-        job.await(new Job.Touch());
-        assertThat(move()).isLessThan(ofSeconds(3));
+        if (moves) {
+            assertThat(move()).isLessThan(ofSeconds(3));
+        } else {
+            job.tell(new Job.Crash());
+            job.await(new Job.Get());
+        }
 
-        calls.get(0).complete("first");
+        calls.get(0).complete("first ");
+        app.advance(ofSeconds(1));
         calls.get(1).complete("second");
 
-        assertThat(outcomes()).isEqualTo("second");
-    }
-
-    @Test
-    void a_pipe_of_on_activate_does_not_cost_another_pipe_its_outcome() {
-        callsOnActivate = true;
-        job.await(new Job.Call());
-        app.cluster().submitAfter(ofSeconds(8), () -> calls.get(1).complete("paid"));
-
-        move();
-
-        assertThat(outcomes()).isEqualTo("paid");
-    }
-
-    @Test
-    void an_unrelated_pipe_of_the_next_owner_does_not_drop_a_result() {
-        job.await(new Job.Call());
-        onActivate = Job::lookUp;
-        move();
-        move();
-
-        calls.get(0).complete("paid");
-
-        assertThat(outcomes()).isEqualTo("paid");
+        assertThat(outcomes()).isEqualTo("first second");
     }
 
     @Test
@@ -244,49 +216,6 @@ class PipeOutcomesTest {
         calls.get(0).complete("paid");
         app.advance(ofSeconds(20));
         app.cluster().store().setDown(false);
-
-        assertThat(outcomes()).isEqualTo("paid");
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void a_later_tell_does_not_drop_a_result_because_on_activate_has_sent_another(boolean moves) {
-        onActivate = started -> started.tellSelf(new Job.Touch());
-        job.await(new Job.Call());
-        if (moves) {
-            move();
-        } else {
-            job.tell(new Job.Crash());
-        }
-        job.tell(new Job.Call());
-        app.advance(ofSeconds(1));
-
-        calls.get(0).complete("first ");
-        app.advance(ofSeconds(1));
-        calls.get(1).complete("second");
-
-        assertThat(outcomes()).isEqualTo("first second");
-    }
-
-    @Test
-    void a_result_is_dropped_if_a_tell_of_on_activate_has_started_the_work_again() {
-        job.await(new Job.Call());
-        onActivate = started -> started.tellSelf(new Job.Call());
-        move();
-
-        calls.get(0).complete("first");
-        calls.get(1).complete("second");
-
-        assertThat(outcomes()).isEqualTo("second");
-    }
-
-    @Test
-    void a_helper_that_takes_the_function_does_not_make_two_pipes_the_same_work() {
-        job.await(new Job.CallThroughHelper());
-        onActivate = started -> started.callWith(found -> new Job.Touch());
-        move();
-
-        calls.get(0).complete("paid");
 
         assertThat(outcomes()).isEqualTo("paid");
     }
@@ -330,21 +259,6 @@ class PipeOutcomesTest {
         assertThat(outcomes()).isEqualTo("paid");
     }
 
-    @Test
-    void a_result_is_dropped_if_an_owner_in_between_has_finished_the_work() {
-        job.await(new Job.Call());
-        callsOnActivate = true;
-        move();
-        callsOnActivate = false;
-        calls.get(1).complete("second");
-        app.settle();
-        move();
-
-        calls.get(0).complete("first");
-
-        assertThat(outcomes()).isEqualTo("second");
-    }
-
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_keyed_request_gets_the_result_of_its_only_call_after_an_outage(boolean otherWriteFailsFirst) {
@@ -379,7 +293,7 @@ class PipeOutcomesTest {
         assertThat(failure.outcome()).isEqualTo(RequestOutcome.UNKNOWN);
         assertThat(outcomes()).isEqualTo("paid");
         assertThatThrownBy(() -> job.once("key").await(new Job.CallAndReply()))
-                .isInstanceOf(EntityFailed.class)
+                .isInstanceOf(RequestForgotten.class)
                 .hasMessageContaining("outcome is unknown");
         assertThat(calls).hasSize(1);
     }
@@ -408,6 +322,40 @@ class PipeOutcomesTest {
         calls.get(0).complete("paid");
 
         assertThat(outcomes()).isEqualTo("paid");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void an_entity_backs_off_if_each_start_adds_several_pipes_that_make_it_fail(boolean handlerThrows) {
+        AtomicInteger starts = new AtomicInteger();
+        onActivate = started -> {
+            starts.incrementAndGet();
+            started.failAfter(Duration.ofMillis(100), handlerThrows);
+            started.failAfter(Duration.ofMillis(230), handlerThrows);
+        };
+
+        job.await(new Job.Touch());
+        app.advance(ofSeconds(5));
+        onActivate = started -> {};
+
+        assertThat(starts).hasValueBetween(3, 10);
+    }
+
+    @Test
+    void an_unhandled_failure_of_an_earlier_instance_does_not_restart_the_current_one() {
+        AtomicInteger starts = new AtomicInteger();
+        onActivate = started -> {
+            if (starts.incrementAndGet() == 1) {
+                started.failAfter(ofSeconds(5), false);
+            }
+        };
+        job.await(new Job.Touch());
+
+        job.tell(new Job.Crash());
+        app.advance(ofSeconds(10));
+        job.await(new Job.Touch());
+
+        assertThat(starts).hasValue(2);
     }
 
     /** Starts a short outage between the commit of the action's write and its response. */

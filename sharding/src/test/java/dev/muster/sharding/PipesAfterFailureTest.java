@@ -148,34 +148,6 @@ class PipesAfterFailureTest {
 
     record JobLog(AtomicInteger starts, AtomicInteger calls, Set<Integer> finished) {}
 
-    /** Starts its next call on each start, unless the previous one is still running. */
-    public static final class Resumer extends Entity<Resumer> {
-        record Crash() implements Request<Resumer, Void> {}
-
-        record Resume() implements Request<Resumer, Void> {}
-
-        private final List<CompletableFuture<Integer>> calls;
-        private final Queue<Integer> started;
-
-        Resumer(List<CompletableFuture<Integer>> calls, Queue<Integer> started) {
-            this.calls = calls;
-            this.started = started;
-            on(Resume.class, touch -> done());
-            on(Crash.class, fail -> {
-                throw new IllegalStateException("planted");
-            });
-        }
-
-        @Override
-        protected void onActivate() {
-            int next = started.size();
-            if (next == 0 || calls.get(next - 1).isDone()) {
-                started.add(next);
-                pipe(calls.get(next), value -> new Resume());
-            }
-        }
-    }
-
     /** Subscribes to a source whose thread sends it a result at once. */
     public static final class Listener extends Entity<Listener> {
         record Restart() implements Request<Listener, Void> {}
@@ -303,19 +275,6 @@ class PipesAfterFailureTest {
 
         assertThat(log.starts()).hasValue(Jobs.COUNT + 1);
         assertThat(log.calls()).hasValue(2 * Jobs.COUNT);
-    }
-
-    @Test
-    void a_stage_that_fails_after_a_restart_causes_another() {
-        EntityRef<Resumer> resumer = start(
-                        new EntityType<>(Resumer.class, () -> new Resumer(calls, results), TestNode.PATIENT))
-                .entity(Resumer.class, "a");
-        assertThatThrownBy(() -> resumer.await(new Resumer.Crash())).isInstanceOf(EntityFailed.class);
-        resumer.await(new Resumer.Resume());
-
-        calls.get(0).completeExceptionally(new IOException("down"));
-
-        patiently().until(() -> results.contains(1));
     }
 
     @Test

@@ -40,10 +40,6 @@ class ResentRequestsTest {
         Runnable afterReply = () -> {};
         int runs;
         boolean rejectsOnPassivation;
-        boolean hasHeartbeat;
-        boolean hasExpiry;
-        boolean restartsPipeByTimer;
-        boolean pipesOnActivation;
     }
 
     enum Ending {
@@ -166,22 +162,6 @@ class ResentRequestsTest {
 
         private void callBank() {
             pipe(doubles.bank, paid -> new End(Ending.WRITE));
-        }
-
-        @Override
-        protected void onActivate() {
-            if (doubles.hasHeartbeat) {
-                timers().every("heartbeat", SLOW, new End(Ending.READ));
-            }
-            if (doubles.hasExpiry) {
-                timers().after("expiry", SLOW, new End(Ending.READ));
-            }
-            if (doubles.restartsPipeByTimer) {
-                timers().after("restart", Duration.ofMillis(1), new Pipe());
-            }
-            if (doubles.pipesOnActivation) {
-                callBank();
-            }
         }
 
         @Override
@@ -413,21 +393,6 @@ class ResentRequestsTest {
         assertThat(app.await(reply)).isOne();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void one_pipe_result_arrives_after_a_failure_whether_or_not_the_work_is_restarted(boolean isRestarted) {
-        till.await(new Till.Pipe());
-        doubles.pipesOnActivation = isRestarted;
-        till.tell(new Till.End(Ending.THROW));
-        till.await(new Till.End(Ending.READ));
-        doubles.pipesOnActivation = false;
-
-        doubles.bank.complete(true);
-        app.settle();
-
-        assertThat(app.state(Till.class, "t")).isEqualTo(1);
-    }
-
     @Test
     void a_keyed_start_accepts_only_the_same_plan() {
         EntityRef<Bid> bid = app.entity(Bid.class, "b");
@@ -482,8 +447,7 @@ class ResentRequestsTest {
     }
 
     @Test
-    void a_pipe_result_survives_a_failure_if_on_activate_only_starts_a_heartbeat() {
-        doubles.hasHeartbeat = true;
+    void a_pipe_result_survives_a_failure() {
         till.await(new Till.Pipe());
 
         failThenCompletePipes();
@@ -545,7 +509,7 @@ class ResentRequestsTest {
 
         till.await(new Till.End(Ending.ERASE));
 
-        assertThatThrownBy(() -> app.await(reply)).hasCauseInstanceOf(AskTimeout.class);
+        assertThatThrownBy(() -> app.await(reply)).hasCauseInstanceOf(RequestForgotten.class);
         assertThat(doubles.runs).isOne();
     }
 
@@ -571,33 +535,6 @@ class ResentRequestsTest {
         app.advance(Duration.ofHours(1));
 
         assertThat(doubles.runs).isOne();
-    }
-
-    @Test
-    void a_pipe_result_survives_an_unrelated_timer_of_on_activate_and_a_later_pipe() {
-        doubles.hasExpiry = true;
-        till.await(new Till.Pipe());
-        till.tell(new Till.End(Ending.THROW));
-        till.await(new Till.Pipe());
-
-        doubles.bank.complete(true);
-        app.advance(Duration.ofSeconds(1));
-
-        assertThat(app.state(Till.class, "t")).isEqualTo(2);
-    }
-
-    @Test
-    void one_pipe_result_arrives_if_a_timer_of_on_activate_restarts_the_work() {
-        till.await(new Till.Pipe());
-        doubles.restartsPipeByTimer = true;
-        till.tell(new Till.End(Ending.THROW));
-        app.advance(Duration.ofSeconds(1));
-        doubles.restartsPipeByTimer = false;
-
-        doubles.bank.complete(true);
-        app.settle();
-
-        assertThat(app.state(Till.class, "t")).isEqualTo(1);
     }
 
     @Test

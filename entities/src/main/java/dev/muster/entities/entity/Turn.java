@@ -315,13 +315,8 @@ public class Turn {
     }
 
     /** Returns whether a failure of this turn restarts the entity at once, and does not extend its failure streak. */
-    final boolean skipsBackoff() {
-        return isStoredWork() || isEarlierResult();
-    }
-
-    /** The pipes of one instance often fail together, which counts as one failure. */
-    private boolean isEarlierResult() {
-        return input() instanceof FeatureInput feature && feature.isEarlierResult();
+    protected boolean skipsBackoff() {
+        return isStoredWork();
     }
 
     /** Returns whether the failure that the turn has just had requires a restart. */

@@ -132,6 +132,15 @@ public record Piped(
         }
 
         /**
+         * The pipes of one instance often fail together, which counts as one failure. But if each start adds pipes, their
+         * results would cause ever more restarts, so only a backoff can pace those.
+         */
+        @Override
+        protected boolean skipsBackoff() {
+            return result.isEarlierResult() && !(result.isStartWork() && instance().behavior().hasPendingPipes());
+        }
+
+        /**
          * Until a result has become a request, only the code of the instance that started the pipe has run. A restart
          * adds nothing if that instance has stopped, or is about to.
          */

@@ -34,9 +34,6 @@ final class EntityModel {
     /** When the entity's code last threw. */
     Instant lastFailure = Instant.MIN;
 
-    /** The number of the latest pipe that {@code onActivate} has started, or -1. */
-    int lastActivationPipe = -1;
-
     int generation;
 
     boolean hasErasedWithThenRun;

@@ -129,8 +129,7 @@ final class Interpreter {
     void onActivate() {
         model.onActivate(host.address(), host.ledger());
         if (model.takeActivationPipe()) {
-            model.entity(host.address()).lastActivationPipe =
-                    startPipe(null, Duration.ofSeconds(4), Action.WRITE).number;
+            startPipe(null, Duration.ofSeconds(4), Action.WRITE);
         }
     }
 

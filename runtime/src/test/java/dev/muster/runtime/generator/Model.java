@@ -264,19 +264,6 @@ final class Model {
                 .toList();
     }
 
-    /** Returns whether the parked request that started a pipe has been resent and has started another. */
-    private boolean isStartedAgain(Input pipe) {
-        return pipe.cause != null
-                && pipe.cause.isDeferred
-                && inputs.stream()
-                        .skip(pipe.number)
-                        .anyMatch(other -> other.channel == Channel.PIPE
-                                && other.startedBy != pipe.startedBy
-                                && other.cause != null
-                                && other.cause.isDeferred
-                                && other.cause.input.equals(pipe.cause.input));
-    }
-
     /** Checks that an input may reach its handler now, and decides what the handler does. */
     Attempt beginAttempt(Address address, Input input, Ledger state, Object instance) {
         EntityModel entity = entity(address);
@@ -286,11 +273,9 @@ final class Model {
         requireCurrent(
                 entity, new Ledger(state.attempts().subList(0, state.attempts().size() - predecessors.size())));
         requireDeliverable(entity, input);
-        boolean mayOutliveInstance =
-                input.channel == Channel.PIPE && input.number >= entity.lastActivationPipe && !isStartedAgain(input);
         require(
-                input.startedBy == null || input.startedBy == instance || mayOutliveInstance,
-                "A timer, or a pipe that is started again, must end with its instance",
+                input.startedBy == null || input.startedBy == instance || input.channel == Channel.PIPE,
+                "A timer must end with its instance",
                 input);
         require(!input.isDiscarded || input.channel != Channel.REMINDER, "A discarded reminder must not fire", input);
 
