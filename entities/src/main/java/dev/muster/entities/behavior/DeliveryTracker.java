@@ -1,10 +1,9 @@
 package dev.muster.entities.behavior;
 
-import dev.muster.entities.foundation.request.FailureCodec;
-import dev.muster.entities.delivery.DeferredOutboxReply;
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.delivery.DeliveryEntry.EvictionWatermark;
 import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.entities.delivery.DeliveryEntry.LegacyErasure;
 import dev.muster.entities.delivery.DeliveryEntry.MessageSettled;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
@@ -12,6 +11,7 @@ import dev.muster.entities.delivery.DeliveryEntry.ReminderRemoved;
 import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.entities.delivery.DeliveryState;
 import dev.muster.entities.delivery.Inbox;
+import dev.muster.entities.delivery.LegacyErasures;
 import dev.muster.entities.delivery.Outbox;
 import dev.muster.entities.delivery.Recurrence;
 import dev.muster.entities.delivery.Reminders;
@@ -19,10 +19,10 @@ import dev.muster.entities.delivery.ReplyRetention;
 import dev.muster.entities.delivery.RetryState;
 import dev.muster.entities.delivery.StoredReplies;
 import dev.muster.entities.delivery.StoredReply;
-import dev.muster.entities.delivery.WaitingRequests;
 import dev.muster.entities.delivery.WakeupSchedule;
 import dev.muster.entities.foundation.request.DeliveryKey;
 import dev.muster.entities.foundation.request.EncodedReply;
+import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entities.foundation.request.SettlementQueryKey;
@@ -67,7 +67,7 @@ public final class DeliveryTracker {
     private @Nullable DeliveryState deliveryState;
     /**
      * The keyed input that is being handled: a {@link IdempotentRequest}, {@link KeyedMessage}, {@link Reminder},
-     * {@link DeferredOutboxReply}, {@link OutgoingMessage} or {@link PlainEntries}.
+     * or {@link OutgoingMessage}.
      */
     private @Nullable Object currentInput;
 
@@ -78,8 +78,6 @@ public final class DeliveryTracker {
     private @Nullable Set<Class<?>> overflowingRequests;
 
     private record IdempotentRequest(IdempotencyKey key, Class<?> request) {}
-
-    private record PlainEntries(List<DeliveryEntry> entries) {}
 
     private record KeyedMessage(OutboxMessageKey key, Class<?> request) {}
 
@@ -133,11 +131,6 @@ public final class DeliveryTracker {
         return currentInput instanceof Reminder due && due.name().equals(name);
     }
 
-    /** Makes the next write store a reply whose handler has to wait. */
-    public void beginDeferredReply(DeferredOutboxReply deferred) {
-        currentInput = deferred;
-    }
-
     /**
      * Makes the reply to an outbox message the current input, so that the next write removes the message from the
      * outbox.
@@ -146,16 +139,11 @@ public final class DeliveryTracker {
         currentInput = answered;
     }
 
-    /** Makes the next write store entries in place of the current input. */
-    public void beginEntries(List<DeliveryEntry> entries) {
-        currentInput = new PlainEntries(entries);
-    }
-
     public void clearCurrentInput() {
         currentInput = null;
     }
 
-    /** Returns whether a message has taken effect but has no reply yet. An erasure waits until a copy has got one. */
+    /** Returns whether a message has taken effect but has no reply yet.  */
     public boolean isDeferredMessage(OutboxMessageKey key) {
         Inbox inbox = inbox();
         return inbox != null && inbox.isDeferred(key);
@@ -168,14 +156,13 @@ public final class DeliveryTracker {
         return (outbox != null && outbox.size() > 0) || (reminders != null && reminders.firstDue(nowMillis) != null);
     }
 
-    /** Returns whether the outbox, the inbox, the replies or the waiting requests have changed since the last write. */
+    /** Returns whether the outbox, the inbox or the replies have changed since the last write. */
     public boolean hasUnstoredProgress() {
         Outbox outbox = outbox();
         Inbox inbox = inbox();
         StoredReplies replies = replies();
-        WaitingRequests waiting = deliveryState == null ? null : deliveryState.waitingRequests();
+
         return (outbox != null && outbox.hasUnstoredSettlements())
-                || (waiting != null && !waiting.unstoredEntries().isEmpty())
                 || (inbox != null && inbox.hasUnstoredEvictions())
                 || (replies != null && replies.hasUnstoredChanges());
     }
@@ -221,20 +208,17 @@ public final class DeliveryTracker {
         pendingChanges = DeliveryRecord.EMPTY;
         long nowMillis = now.toEpochMilli();
         List<DeliveryEntry> entries = new ArrayList<>();
-        if (currentInput instanceof PlainEntries plain) {
-            entries.addAll(plain.entries());
-        } else if (currentInput instanceof Reminder due) {
+        if (currentInput instanceof Reminder due) {
             entries.add(nextOccurrence(due, now));
         } else if (currentInput instanceof OutgoingMessage message) {
             entries.add(new MessageSettled(message.number()));
-        } else if (currentInput instanceof DeferredOutboxReply deferred) {
-            entries.add(new MessageSettled(deferred.message().number()));
-            entries.add(deferred.toReminder(nowMillis));
+        }
+        LegacyErasure overtaken = findOvertakenErasure();
+        if (overtaken != null) {
+            entries.add(overtaken);
         }
         behavior.pendingDeliveryEntries().forEach(entry -> entries.add(entry.withTraceContext(trace)));
-        if (DeliveryState.hasTombstone(entries)) {
-            requireErasable();
-        } else if (!behavior.pendingDeliveryEntries().isEmpty()) {
+        if (!behavior.pendingDeliveryEntries().isEmpty()) {
             requireReminderLimit(entries);
             requireOutboxCapacity(entries, isFromCaller, unrepeatableRequest, nowMillis);
         }
@@ -357,48 +341,44 @@ public final class DeliveryTracker {
         }
     }
 
+    /** Returns whether an earlier release has stored that the current input must not erase the entity. */
+    public boolean isOvertakenErasure() {
+        return findOvertakenErasure() != null;
+    }
+
+    private @Nullable LegacyErasure findOvertakenErasure() {
+        LegacyErasures legacy = deliveryState == null ? null : deliveryState.legacyErasures();
+        if (legacy == null) {
+            return null;
+        }
+        return currentInput instanceof KeyedMessage message
+                ? legacy.findOvertaken(message.key())
+                : currentInput instanceof Reminder due ? legacy.findOvertaken(due) : null;
+    }
+
     /**
-     * Checks that no stored message is in flight, other than the one being handled. An erased entity could neither send
-     * its messages nor recognize duplicates.
+     * Returns what remains if the pending write erases the entity, which is empty if nothing is needed.
      *
-     * @throws WriteBlockedException if one is
+     * @param usedUntilMillis the latest first attempt of a keyed request that has run without storing a reply, or 0
      */
-    public void requireErasable() {
-        DeliveryState current = deliveryState;
-        String obstacle = current == null
-                ? null
-                : current.checkErasureBlocker(
-                        currentOutboxNumber(), currentInput instanceof KeyedMessage message ? message.key() : null);
-        if (current != null && obstacle != null) {
-            throw new WriteBlockedException(obstacle, true, () -> current.checkErasureBlocker() == null);
+    public DeliveryRecord tombstoneAfterPendingWrite(long usedUntilMillis) {
+        DeliveryState next = stateAfterPendingWrite();
+        if (usedUntilMillis > 0) {
+            next.apply(new DeliveryRecord(usedUntilMillis + 1, List.of(), List.of()));
         }
-    }
-
-    /**
-     * Returns whether the erasure requested by the current message is deadlocked, because it waits for itself through
-     * other entities. A message to itself also waits for another sender's erasing message that is in the inbox, which
-     * waits for the outbox.
-     */
-    public boolean isInErasureCycle() {
-        Outbox outbox = outbox();
-        Inbox inbox = inbox();
-        long ownNumber = currentOutboxNumber();
-        return (outbox != null && outbox.isInErasureCycle(ownNumber))
-                || (ownNumber != 0 && inbox != null && inbox.hasErasingMessage());
-    }
-
-    /**
-     * Returns the outbox number of the current input if it is a message from this entity to itself or the reply to an
-     * outbox message, and otherwise 0.
-     */
-    private long currentOutboxNumber() {
-        Outbox outbox = outbox();
-        if (currentInput instanceof KeyedMessage keyedMessage
-                && outbox != null
-                && keyedMessage.key().origin().generation() == outbox.generationId()) {
-            return keyedMessage.key().number();
+        Outbox outbox = next.outbox();
+        if (outbox != null
+                && currentInput instanceof KeyedMessage own
+                && own.key().origin().generation() == outbox.generationId()) {
+            // The entity has sent this message to itself, so a copy would only activate it again.
+            next.apply(new DeliveryRecord(
+                    0,
+                    List.of(),
+                    List.of(
+                            new MessageSettled(own.key().number()),
+                            new DeliveryEntry.SenderEvicted(own.key().origin()))));
         }
-        return currentInput instanceof OutgoingMessage message ? message.number() : 0;
+        return next.isNeededAsTombstone() ? next.toTombstone() : DeliveryRecord.EMPTY;
     }
 
     private EncodedReply toStoredReply(DeliveryKey key, Class<?> request, BehaviorOutput output) {
@@ -480,10 +460,6 @@ public final class DeliveryTracker {
         getOrCreateState().endPipeEpoch();
     }
 
-    public WaitingRequests getOrCreateWaitingRequests() {
-        return getOrCreateState().getOrCreateWaitingRequests();
-    }
-
     private DeliveryState getOrCreateState() {
         if (deliveryState == null) {
             deliveryState = new DeliveryState(retention, seed, clock);
@@ -531,12 +507,13 @@ public final class DeliveryTracker {
 
     /** Returns the whole delivery state as it will be after the pending write commits. */
     public DeliveryRecord snapshotAfterPendingWrite() {
-        if (pendingChanges.isEmpty()) {
-            return snapshot();
-        }
+        return pendingChanges.isEmpty() ? snapshot() : stateAfterPendingWrite().toFullRecord();
+    }
+
+    private DeliveryState stateAfterPendingWrite() {
         DeliveryState next = new DeliveryState(retention, seed, clock);
         next.apply(snapshot());
         next.apply(pendingChanges);
-        return next.toFullRecord();
+        return next;
     }
 }

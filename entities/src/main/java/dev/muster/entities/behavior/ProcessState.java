@@ -9,6 +9,9 @@ public interface ProcessState {
 
     boolean isFinished();
 
+    /** Returns the latest first attempt of a keyed request that has waited for the end, or 0. Its reply may not be stored. */
+    long keyedRunMillis();
+
     /** Returns whether a request is one that every process has, and not one of the application. */
     boolean isOwnRequest(Object request);
 

@@ -1,6 +1,5 @@
 package dev.muster.entities.behavior;
 
-import dev.muster.entities.delivery.WaitingRequests;
 import dev.muster.entities.foundation.request.RequestFingerprint;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
@@ -27,7 +26,7 @@ public record StoredAsk(long target, long contents, boolean hasFailed, Cbor outc
         EncodedValue request = receiver.encodeRequestCanonically(
                 ask.payload() instanceof EncodedValue encoded ? receiver.decodeRequest(encoded) : ask.payload());
         return new StoredAsk(
-                WaitingRequests.idOf(receiver.name() + " " + request.name() + " " + ask.receiverId()),
+                (receiver.name() + " " + request.name() + " " + ask.receiverId()).hashCode(),
                 RequestFingerprint.Hash.of(request).content(),
                 false,
                 Cbor.EMPTY);

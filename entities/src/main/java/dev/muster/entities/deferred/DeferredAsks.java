@@ -11,10 +11,8 @@ import dev.muster.entities.foundation.request.ReplyStatus;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,11 +55,6 @@ final class DeferredAsks {
                         .filter(request -> request.hasReply && request.isRepeatable)
                         .toList(),
                 ReturnCause.WRITE_POSTPONED);
-        requeueUnsentReplies();
-    }
-
-    /** Puts those requests back into their queues instead, because a retry would arrive after the coming erasure. */
-    void requeueUnsentReplies() {
         unsentCount = 0;
         for (DeferredRequest request : List.copyOf(pending)) {
             if (request.hasReply) {
@@ -69,11 +62,6 @@ final class DeferredAsks {
                 request.queue.add(request);
             }
         }
-    }
-
-    /** Returns an action for each unsent reply, which sends it unless its request has got another one by then. */
-    Stream<Runnable> copyUnsentReplies() {
-        return pending.stream().filter(request -> request.hasReply).map(DeferredRequest::copyReply);
     }
 
     /** Returns whether a handler has given a reply that is waiting for its commit. */
@@ -115,8 +103,6 @@ final class DeferredAsks {
         /** Whether a handler has produced the reply, which may still be waiting for a write to commit. */
         private boolean hasReply;
 
-        private @Nullable Consumer<RequestDelivery> lastReply;
-
         DeferredRequest(
                 DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType, boolean isRepeatable) {
             this.isRepeatable = isRepeatable;
@@ -156,19 +142,10 @@ final class DeferredAsks {
             return delivery.replyTo().isFinished() || delivery.replyTo().remainingMillis() == 0;
         }
 
-        Runnable copyReply() {
-            Consumer<RequestDelivery> sendReply = Objects.requireNonNull(lastReply);
-            return () -> {
-                if (!hasReply && pending.remove(this)) {
-                    sendReply.accept(delivery);
-                }
-            };
-        }
-
         private void complete(Consumer<RequestDelivery> sendReply) {
             unsentCount += !hasReply && pending.contains(this) ? 1 : 0;
             hasReply = true;
-            lastReply = sendReply;
+
             Runnable sendAction = () -> {
                 if (pending.remove(this)) {
                     unsentCount--;

@@ -15,10 +15,7 @@ import dev.muster.entities.keyed.KeyedRequestId;
 import dev.muster.entities.keyed.ParkedRequest;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.Cancellable;
 import org.jspecify.annotations.Nullable;
 
@@ -37,15 +34,6 @@ public final class DeferredReplies implements EntityFeature {
 
     /** These reject callers at their deadline. The entity's own timers are held while an erased entity is dormant. */
     private final Map<DeferredReplyQueue, Cancellable> deadlineTimers = new LinkedHashMap<>();
-
-    /** Null unless a message has asked for an erasure, and the state has not changed since. */
-    private @Nullable FirstRun firstRun;
-
-    /**
-     * The replies that an erasing message gave before its sender confirmed it. The erasure sends those that the second
-     * run does not replace, because the first may have dropped the entity's reference to their queue.
-     */
-    private record FirstRun(KeyedRequestId message, List<Runnable> replies) {}
 
     private DeferredReplies(EntityInstance instance) {
         this.mailbox = instance.mailbox();
@@ -95,29 +83,12 @@ public final class DeferredReplies implements EntityFeature {
 
     @Override
     public void prepareWrite(Turn turn, DeliveryTracker tracker) {
-        if (turn.effect() instanceof BehaviorOutput.Erase) {
-            parked.requireErasable();
-            FirstRun first = firstRun;
-            if (first != null && first.message().equals(turn.keyedId())) {
-                turn.whenStored(() -> first.replies().forEach(Runnable::run));
-            }
-        } else {
-            firstRun = turn.effect() instanceof BehaviorOutput.StoreDeliveryState ? firstRun : null;
-            parked.addRepliesTo(turn, tracker);
-        }
+        parked.addRepliesTo(turn, tracker);
     }
 
     @Override
     public void onDiscarded(Turn turn) {
-        if (turn instanceof RequestTurn request && request.needsConfirmation()) {
-            firstRun = new FirstRun(
-                    Objects.requireNonNull(turn.keyedId()),
-                    Stream.concat(asks.copyUnsentReplies(), parked.copyUnsentReplies())
-                            .toList());
-            asks.requeueUnsentReplies();
-        } else {
-            asks.returnUnsentReplies();
-        }
+        asks.returnUnsentReplies();
         parked.onEffectsDiscarded(turn);
     }
 

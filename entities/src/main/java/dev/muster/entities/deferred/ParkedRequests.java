@@ -1,14 +1,12 @@
 package dev.muster.entities.deferred;
 
-import dev.muster.entities.delivery.StoredReplies;
-import java.util.Objects;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeferredReplyQueue;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.EntityBehavior;
-import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.entities.delivery.StoredReplies;
 import dev.muster.entities.delivery.StoredReply;
 import dev.muster.entities.entity.EntityMailbox;
 import dev.muster.entities.entity.EntityTypeContext;
@@ -38,9 +36,8 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,9 +77,6 @@ final class ParkedRequests {
     private long lastCopyNanos;
     private int markedCount;
 
-    /** When an erasure first had to wait for a call; null if none has. */
-    private @Nullable Long erasureBlockedNanos;
-
     ParkedRequests(EntityMailbox mailbox, EntityBehavior behavior, EntityTypeContext typeContext) {
         this.mailbox = mailbox;
         this.behavior = behavior;
@@ -101,7 +95,8 @@ final class ParkedRequests {
     boolean shouldAwaitPipe() {
         return mailbox.shard().isStopping()
                 && isCallRunning()
-                && mailbox.shard().stoppingForNanos() < typeContext.settings().stopDeadline().toNanos();
+                && mailbox.shard().stoppingForNanos()
+                        < typeContext.settings().stopDeadline().toNanos();
     }
 
     void add(BehaviorOutput.DeferReply deferral, RequestDelivery delivery, Class<?> requestType) {
@@ -147,36 +142,6 @@ final class ParkedRequests {
         return mailbox.platform().nanoTime() - nanos > KeyedRequestId.MAX_RESEND_INTERVAL.toNanos();
     }
 
-    /**
-     * Throws if an erasure should wait for a running call, whose result it would drop. It waits briefly, except for a
-     * stored message, whose sender cannot give up. Even then the wait is brief if the erasing handler has a
-     * {@code thenRun} action, which may be what ends the call.
-     */
-    void requireErasable() {
-        if (!hasUnansweredCall()) {
-            return;
-        }
-        if (erasureBlockedNanos == null || isLongAgo(erasureBlockedNanos)) {
-            erasureBlockedNanos = mailbox.platform().nanoTime();
-        }
-        long endNanos = erasureBlockedNanos + mailbox.shard().graceNanos();
-        boolean mayEndCall = behavior.hasAfterCommitActions();
-        BooleanSupplier isOver = () -> !hasUnansweredCall()
-                || (mailbox.platform().nanoTime() - endNanos >= 0 && (mayEndCall || !hasUnansweredMessage()));
-        if (!isOver.getAsBoolean()) {
-            throw new WriteBlockedException("a parked request is waiting for its pipe", true, isOver);
-        }
-    }
-
-    private boolean hasUnansweredMessage() {
-        return bySource.values().stream()
-                .anyMatch(parked -> parked.original.key() instanceof OutboxMessageKey && !answered.contains(parked));
-    }
-
-    private boolean hasUnansweredCall() {
-        return isCallRunning() && isAwaited() && answered.size() < bySource.size();
-    }
-
     boolean hasUnsentReplies() {
         return !answered.isEmpty();
     }
@@ -199,10 +164,7 @@ final class ParkedRequests {
                 inWrite.add(parked);
                 if (parked.original.key() instanceof IdempotencyKey key) {
                     replies.add(new StoredReply(
-                            key,
-                            WireNames.nameOf(parked.original.requestType()),
-                            replyTimeOf(key, tracker),
-                            reply));
+                            key, WireNames.nameOf(parked.original.requestType()), replyTimeOf(key, tracker), reply));
                 } else if (parked.original.key() instanceof OutboxMessageKey key) {
                     messages.add(new HandledMessage(key.origin(), key.number(), reply));
                 }
@@ -222,17 +184,12 @@ final class ParkedRequests {
     }
 
     /**
-     * Sends the replies that the erasing handler has given, because an erased entity stores nothing. The other marked
+     * Sends the replies that the erasing handler has given, even if they are not stored. The other marked
      * requests get their marks, because the erasure has dropped their pipes.
      */
     void onErased() {
         answered.stream().filter(parked -> parked.isReleased).toList().forEach(Parked::sendReply);
         bySource.values().stream().filter(parked -> parked.isMarked).toList().forEach(Parked::sendStartMark);
-    }
-
-    /** Returns an action for each unreleased reply, which sends it unless its request has got another one by then. */
-    Stream<Runnable> copyUnsentReplies() {
-        return answered.stream().filter(parked -> !parked.isReleased).map(Parked::copyReply);
     }
 
     /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
@@ -390,16 +347,6 @@ final class ParkedRequests {
          */
         boolean canBeHandledAnew() {
             return !isCallRunning() && (isRewritten || isLongAgo(requeuedNanos));
-        }
-
-        Runnable copyReply() {
-            EncodedReply reply = encodeReply();
-            return () -> {
-                if (requeued.containsKey(this)) {
-                    setReply(null, reply);
-                    sendReply();
-                }
-            };
         }
 
         void keepForNextInstance() {

@@ -5,7 +5,6 @@ import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entities.foundation.request.ReplyStatus;
-import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.membership.wire.Extensions;
 import dev.muster.sharding.RequestContext;
@@ -39,7 +38,7 @@ public sealed interface DeliveryEntry {
     record ProcessContext(RequestContext context) implements DeliveryEntry {}
 
     /**
-     * Identifies the entity's current generation, which lasts until it is erased. Receivers deduplicate messages per
+     * Identifies the entity's current generation, which lasts until an erasure has left no message. Receivers deduplicate messages per
      * generation.
      *
      * @param id distinguishes this generation from earlier ones with the same entity id
@@ -112,8 +111,8 @@ public sealed interface DeliveryEntry {
     /** Removes a message from the outbox, because its reply has arrived and the effects of that reply are stored. */
     record MessageSettled(long number) implements DeliveryEntry {}
 
-    /** Records that the receiver of a message is about to be erased by it; see {@link Outbox}. */
-    record MessageErases(long number) implements DeliveryEntry {}
+    /** The outbox messages up to this number are those of an erased entity, so no handler gets their replies. */
+    record MessagesOrphaned(long lastNumber) implements DeliveryEntry {}
 
     /**
      * Records in the inbox that a message was handled, which implies that all earlier messages from the same sender
@@ -121,28 +120,15 @@ public sealed interface DeliveryEntry {
      */
     record HandledMessage(OutboxMessageKey.Origin origin, long number, EncodedReply answer) implements DeliveryEntry {
         /**
-         * Returns the record of a message that has taken effect but has no reply yet. It delays an erasure like any
-         * other. A copy reaches the handler again.
+         * Returns the record of a message that has taken effect but has no reply yet. A copy reaches the handler again.
          */
         public static HandledMessage deferred(OutboxMessageKey key) {
             return new HandledMessage(
                     key.origin(), key.number(), EncodedReply.failure(ReplyStatus.NOT_YET, "the reply is deferred"));
         }
 
-        /** Returns the deferred record of a message that waits for its sender to confirm that it erases this entity. */
-        public static HandledMessage erasing(OutboxMessageKey key) {
-            return new HandledMessage(
-                    key.origin(),
-                    key.number(),
-                    new EncodedReply(ReplyStatus.NOT_YET, "the erasure is unconfirmed", new Cbor(new byte[1])));
-        }
-
         public boolean isDeferred() {
             return answer.status() == ReplyStatus.NOT_YET;
-        }
-
-        public boolean isErasing() {
-            return isDeferred() && answer.value().size() > 0;
         }
     }
 
@@ -239,38 +225,18 @@ public sealed interface DeliveryEntry {
     record PipeEpoch(long number) implements DeliveryEntry {}
 
     /**
-     * Adds, changes or removes one of the {@link WaitingRequests}.
+     * One of the {@link LegacyErasures}.
      *
-     * @param number its position in their order
-     * @param id a hash that identifies the request
-     * @param expiresAtMillis the time after which the request no longer comes, or 0 to remove it
-     * @param isOvertaken whether a later request has written
-     * @param sentAsks the asks that its handler has sent and their replies, in ASCII; empty if there are none
+     * @param number that of a confirmed message, or the position of an overtaken input
+     * @param inputId the hash of an overtaken input, or 0 to remove its mark
      */
-    record WaitingRequest(long number, long id, long expiresAtMillis, boolean isOvertaken, String sentAsks)
-            implements DeliveryEntry {
-        public WaitingRequest(long number, long id, long expiresAtMillis, boolean isOvertaken) {
-            this(number, id, expiresAtMillis, isOvertaken, "");
+    record LegacyErasure(boolean isConfirmed, long number, long inputId) implements DeliveryEntry {
+        static LegacyErasure confirmed(long messageNumber) {
+            return new LegacyErasure(true, messageNumber, 0);
         }
 
-        public WaitingRequest ended() {
-            return new WaitingRequest(number, 0, 0, false);
-        }
-
-        WaitingRequest renewed(long newExpiryMillis) {
-            return new WaitingRequest(number, id, newExpiryMillis, isOvertaken, sentAsks);
-        }
-
-        WaitingRequest overtaken() {
-            return new WaitingRequest(number, id, expiresAtMillis, true, sentAsks);
-        }
-
-        WaitingRequest withSentAsks(String asks) {
-            return new WaitingRequest(number, id, expiresAtMillis, isOvertaken, asks);
-        }
-
-        boolean hasEnded() {
-            return expiresAtMillis == 0;
+        static LegacyErasure overtaken(long position, long inputId) {
+            return new LegacyErasure(false, position, inputId);
         }
     }
 

@@ -26,7 +26,19 @@ public record DeliveryRecord(
     static final int PROCESS_CONTEXT = 3;
     static final int PIPE_EPOCH = 4;
     static final int ARCHIVE = 5;
-    static final int LAST_TAG = ARCHIVE;
+    static final int MESSAGES_ORPHANED = 6;
+    static final int LEGACY_ERASURES = 7;
+
+    /** The tag of a journal entry that erases all earlier ones. */
+    public static final int ERASURE = 8;
+
+    /** The tag of a journal entry that takes over from a tombstone. */
+    public static final int REVIVAL = 9;
+
+    /** The tag of an extension with events that have to wait for the end of an erasure. */
+    public static final int WITHHELD_EVENTS = 10;
+
+    static final int LAST_TAG = WITHHELD_EVENTS;
 
     private static final int ENTRY_OVERHEAD_BYTES = 200;
 

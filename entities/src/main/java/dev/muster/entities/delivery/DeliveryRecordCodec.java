@@ -3,6 +3,7 @@ package dev.muster.entities.delivery;
 import dev.muster.entities.delivery.DeliveryEntry.EvictionWatermark;
 import dev.muster.entities.delivery.DeliveryEntry.Generation;
 import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
+import dev.muster.entities.delivery.DeliveryEntry.LegacyErasure;
 import dev.muster.entities.delivery.DeliveryEntry.MessageSettled;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
@@ -72,8 +73,16 @@ public final class DeliveryRecordCodec {
             } else if (entry instanceof RepliesArchived archive) {
                 extensions = extensions.with(
                         Extension.required(DeliveryRecord.ARCHIVE, content -> writeArchive(archive, content)));
+            } else if (entry instanceof DeliveryEntry.MessagesOrphaned orphans) {
+                extensions = extensions.with(Extension.required(
+                        DeliveryRecord.MESSAGES_ORPHANED, content -> content.writeVarint(orphans.lastNumber())));
+            } else if (entry instanceof LegacyErasure) {
+                extensions = extensions.find(DeliveryRecord.LEGACY_ERASURES) != null
+                        ? extensions
+                        : extensions.with(Extension.required(
+                                DeliveryRecord.LEGACY_ERASURES, content -> writeLegacyErasures(record, content)));
             } else {
-                MarkedEntries.addStoredForm(entry, entries);
+                entries.add(entry);
             }
         }
         out.writeVarint(entries.size());
@@ -88,7 +97,7 @@ public final class DeliveryRecordCodec {
         long evictedBeforeMillis = in.readZigzag();
         List<StoredReply> replies = in.readList(MAX_ITEMS, MIN_REPLY_BYTES, DeliveryRecordCodec::readReply);
         List<DeliveryEntry> entries =
-                MarkedEntries.restore(in.readList(MAX_ITEMS, MIN_ENTRY_BYTES, DeliveryRecordCodec::readEntry));
+                new ArrayList<>(in.readList(MAX_ITEMS, MIN_ENTRY_BYTES, DeliveryRecordCodec::readEntry));
         Extensions extensions = Extensions.read(in, DeliveryRecord.LAST_TAG);
         RequestContext context = WireFields.contextIn(extensions, DeliveryRecord.PROCESS_CONTEXT);
         if (!context.isEmpty()) {
@@ -102,6 +111,14 @@ public final class DeliveryRecordCodec {
         if (archive != null) {
             entries.add(readArchive(archive));
         }
+        FrameReader orphans = extensions.find(DeliveryRecord.MESSAGES_ORPHANED);
+        if (orphans != null) {
+            entries.add(new DeliveryEntry.MessagesOrphaned(orphans.readVarint()));
+        }
+        FrameReader legacy = extensions.find(DeliveryRecord.LEGACY_ERASURES);
+        while (legacy != null && legacy.remaining() > 0) {
+            entries.add(new LegacyErasure(legacy.readVarintAtMost(1) == 1, legacy.readVarint(), legacy.readFixed64()));
+        }
         return new DeliveryRecord(
                 evictedBeforeMillis,
                 replies,
@@ -109,7 +126,19 @@ public final class DeliveryRecordCodec {
                 extensions
                         .without(DeliveryRecord.PROCESS_CONTEXT)
                         .without(DeliveryRecord.PIPE_EPOCH)
-                        .without(DeliveryRecord.ARCHIVE));
+                        .without(DeliveryRecord.ARCHIVE)
+                        .without(DeliveryRecord.MESSAGES_ORPHANED)
+                        .without(DeliveryRecord.LEGACY_ERASURES));
+    }
+
+    private static void writeLegacyErasures(DeliveryRecord record, FrameWriter out) {
+        for (DeliveryEntry entry : record.entries()) {
+            if (entry instanceof LegacyErasure erasure) {
+                out.writeVarint(erasure.isConfirmed() ? 1 : 0)
+                        .writeVarint(erasure.number())
+                        .writeFixed64(erasure.inputId());
+            }
+        }
     }
 
     private static StoredReply readReply(FrameReader in) {
@@ -128,7 +157,9 @@ public final class DeliveryRecordCodec {
                     .writeZigzag(head.latestUsedAtMillis())
                     .writeVarint(segments == null ? 0 : 1);
             if (segments != null) {
-                writeSecret(segments.secret(), out).writeZigzag(segments.first()).writeZigzag(segments.last());
+                writeSecret(segments.secret(), out)
+                        .writeZigzag(segments.first())
+                        .writeZigzag(segments.last());
             }
         }
         out.writeString(archive.lastKey())

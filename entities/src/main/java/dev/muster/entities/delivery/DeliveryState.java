@@ -31,11 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 @Pure
 public final class DeliveryState {
-    /**
-     * Names the reminder that removes what an erased process has left behind. The write that sets it is the erasure,
-     * so it waits like one, and drops the earlier replies and reminders.
-     */
-    public static final String TOMBSTONE_REMINDER = "muster: process tombstone";
 
     /** An epoch is random, because a count would start over after an erasure. It is stored with at most 18 digits. */
     private static final long PIPE_EPOCH_BOUND = 1L << 56;
@@ -48,7 +43,7 @@ public final class DeliveryState {
     private @Nullable Outbox outbox;
     private @Nullable Inbox inbox;
     private @Nullable Reminders reminders;
-    private @Nullable WaitingRequests waitingRequests;
+    private @Nullable LegacyErasures legacyErasures;
     private RequestContext processContext = RequestContext.empty();
 
     /** The extensions that a newer release has stored, the latest for each tag. */
@@ -80,27 +75,9 @@ public final class DeliveryState {
         this.maxSenders = maxSenders;
     }
 
-    /** Returns whether the entries set the {@link #TOMBSTONE_REMINDER}. */
-    public static boolean hasTombstone(List<DeliveryEntry> entries) {
-        for (DeliveryEntry entry : entries) {
-            if (entry instanceof Reminder reminder && reminder.name().equals(TOMBSTONE_REMINDER)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** Applies a stored record. Records must be applied in the order in which they were written. */
     public void apply(DeliveryRecord deliveryRecord) {
-        if (hasTombstone(deliveryRecord.entries())) {
-            replies = null;
-            reminders = null;
-            processContext = RequestContext.empty();
-            skipped = Extensions.NONE;
-            if (inbox != null) {
-                inbox.stopDraining();
-            }
-        }
+
         skipped = skipped.withAll(deliveryRecord.skipped());
         RepliesArchived archive = null;
         for (DeliveryEntry entry : deliveryRecord.entries()) {
@@ -122,7 +99,7 @@ public final class DeliveryState {
         if (entry instanceof Generation
                 || entry instanceof OutgoingMessage
                 || entry instanceof MessageSettled
-                || entry instanceof DeliveryEntry.MessageErases) {
+                || entry instanceof DeliveryEntry.MessagesOrphaned) {
             outbox = outbox == null ? new Outbox(retention.maxOutboxMessages()) : outbox;
             outbox.apply(entry);
         } else if (entry instanceof HandledMessage
@@ -133,8 +110,9 @@ public final class DeliveryState {
         } else if (entry instanceof Reminder || entry instanceof ReminderRemoved) {
             reminders = reminders == null ? new Reminders() : reminders;
             reminders.apply(entry);
-        } else if (entry instanceof DeliveryEntry.WaitingRequest waiting) {
-            getOrCreateWaitingRequests().apply(waiting);
+        } else if (entry instanceof DeliveryEntry.LegacyErasure erasure) {
+            legacyErasures = legacyErasures == null ? new LegacyErasures() : legacyErasures;
+            legacyErasures.apply(erasure);
         } else if (entry instanceof DeliveryEntry.ProcessContext) {
             processContext = entry.context();
         } else if (entry instanceof DeliveryEntry.PipeEpoch epoch) {
@@ -194,22 +172,39 @@ public final class DeliveryState {
     }
 
     /**
-     * Returns the reason why the entity cannot be erased yet, as a clause for a message, or null if it can be erased.
-     * Once the outbox is empty, this also starts draining the inbox.
+     * Returns what remains if the entity is erased now: its unsettled messages, its inbox, and the marks of its keys. The
+     * record is empty if it has none of these.
      */
-    public @Nullable String checkErasureBlocker() {
-        return checkErasureBlocker(0, null);
+    public DeliveryRecord toTombstone() {
+        DeliveryRecord keys = keysAfterErasure(List.of());
+        List<DeliveryEntry> entries = new ArrayList<>(keys.entries());
+        if (outbox != null) {
+            entries.addAll(outbox.entriesAfterErasure());
+        }
+        if (inbox != null) {
+            entries.addAll(inbox.entriesAfterErasure());
+        }
+        if (legacyErasures != null) {
+            entries.addAll(legacyErasures.entriesFor(outbox, false));
+        }
+        return new DeliveryRecord(keys.evictedBeforeMillis(), List.of(), entries);
     }
 
-    /** Like the overload without arguments, but ignores the messages that are currently being handled. */
-    public @Nullable String checkErasureBlocker(long handledNumber, @Nullable OutboxMessageKey received) {
-        int unanswered = outbox == null ? 0 : outbox.unansweredCountExcept(handledNumber);
-        if (unanswered > 0) {
-            return "its outbox has " + unanswered + " unanswered messages";
-        }
-        return inbox == null || inbox.startDrainingAndCheckEmpty(received)
-                ? null
-                : "its inbox has messages from " + inbox.senderCount() + " senders that may still resend them";
+    /** Returns whether a message from or to this entity may still be resent. */
+    public boolean hasMessages() {
+        return (outbox != null && outbox.size() > 0) || (inbox != null && inbox.senderCount() > 0);
+    }
+
+    /** Returns whether an erased entity needs anything of this state. */
+    public boolean isNeededAsTombstone() {
+        return hasMessages() || keysExpireAtMillis(List.of()) > clock.earliestMillis();
+    }
+
+    /** Forgets what a stored tombstone has left out, so that a new entity's first write stores it anew. */
+    public void onTombstoneStored(DeliveryRecord tombstone) {
+        outbox = outbox == null || outbox.size() == 0 ? null : outbox;
+        replies = tombstone.isEmpty() ? null : replies;
+        needsNewPipeEpoch = pipeEpoch != 0;
     }
 
     /** Returns the stored {@link DeliveryEntry.PipeEpoch}, or 0. */
@@ -242,16 +237,9 @@ public final class DeliveryState {
         return inbox;
     }
 
-    /** Returns the waiting requests, or null if there has never been one. */
-    public @Nullable WaitingRequests waitingRequests() {
-        return waitingRequests;
-    }
-
-    public WaitingRequests getOrCreateWaitingRequests() {
-        if (waitingRequests == null) {
-            waitingRequests = new WaitingRequests();
-        }
-        return waitingRequests;
+    /** Returns null unless an earlier release has stored one. */
+    public @Nullable LegacyErasures legacyErasures() {
+        return legacyErasures;
     }
 
     /** Returns the reminders, or null if the entity has never set one. */
@@ -273,15 +261,13 @@ public final class DeliveryState {
         if (inbox != null) {
             entries.addAll(inbox.unstoredEvictions());
         }
-        if (waitingRequests != null) {
-            entries.addAll(waitingRequests.unstoredEntries());
-        }
+
         if (needsNewPipeEpoch) {
             otherPipeEpoch = 1 + Math.floorMod(seed, PIPE_EPOCH_BOUND);
             entries.add(new DeliveryEntry.PipeEpoch(otherPipeEpoch));
         }
         RepliesArchived archive = replies == null ? null : replies.proposal();
-        if (archive != null && !hasTombstone(newEntries)) {
+        if (archive != null) {
             entries.add(archive);
         }
         long lastNumber = outbox == null ? 0 : outbox.lastMessageNumber();
@@ -296,8 +282,7 @@ public final class DeliveryState {
                 entries.add(entry);
             }
         }
-        return new DeliveryRecord(
-                0, replies == null || hasTombstone(newEntries) ? newReplies : replies.withRenewed(newReplies), entries);
+        return new DeliveryRecord(0, replies == null ? newReplies : replies.withRenewed(newReplies), entries);
     }
 
     /** Drops the replies whose retention time has passed. */
@@ -352,8 +337,8 @@ public final class DeliveryState {
         if (reminders != null) {
             entries.addAll(reminders.all());
         }
-        if (waitingRequests != null) {
-            entries.addAll(waitingRequests.allEntries());
+        if (legacyErasures != null) {
+            entries.addAll(legacyErasures.entriesFor(outbox, true));
         }
         if (pipeEpoch != 0) {
             entries.add(new DeliveryEntry.PipeEpoch(pipeEpoch));

@@ -58,7 +58,9 @@ public final class FirstRecordFormat {
             DeliveryEntry entry = rest.next();
             entries.add(entry.equals(BEFORE_CONTEXT) ? takeEntryWithContext(rest) : unmask(entry));
         }
-        return new DeliveryRecord(replies.evictedBeforeMillis(), withCallers, MarkedEntries.restore(entries));
+        entries.removeIf(entry ->
+                markOf(entry) instanceof ReminderMark.PipeRestart || markOf(entry) instanceof ReminderMark.SentAsks);
+        return new DeliveryRecord(replies.evictedBeforeMillis(), withCallers, entries);
     }
 
     /** Reads the record of a snapshot or a durable state, in which every removal of a reminder is a mark. */
@@ -173,6 +175,13 @@ public final class FirstRecordFormat {
                     : ArchiveHead.inFirstFormat(secret, archive.blockNumber(), archive.latestFirstTriedMillis());
             return new RepliesArchived(
                     archive.lostBeforeMillis(), head, archive.lastKey(), archive.lastRepliedAtMillis());
+        }
+        if (mark instanceof ReminderMark.Erasing erasing) {
+            return DeliveryEntry.LegacyErasure.confirmed(erasing.number());
+        }
+        if (mark instanceof ReminderMark.Waiting waiting) { // Only a message or a reminder has no expiry.
+            boolean isRefused = waiting.isOvertaken() && waiting.expiresAtMillis() == Long.MAX_VALUE;
+            return DeliveryEntry.LegacyErasure.overtaken(waiting.number(), isRefused ? waiting.id() : 0);
         }
         return mark instanceof ReminderMark.PipeEpoch epoch ? new DeliveryEntry.PipeEpoch(epoch.number()) : entry;
     }

@@ -5,7 +5,6 @@ import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.entities.delivery.DeliveryEntry.SenderEvicted;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.FailureCodec;
-import dev.muster.entities.foundation.request.InboxNotice;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entities.foundation.request.OutboxMessageKey.Origin;
 import dev.muster.membership.wire.Pure;
@@ -45,8 +44,6 @@ public final class Inbox {
     private static final int MAX_CHALLENGES = 1000;
 
     private final int maxSenders;
-    /** Whether the entity is waiting to be erased, in which case all senders are queried. */
-    private boolean isDraining;
     /**
      * The senders of messages with a lower number are queried even if the inbox has room, because those replies have
      * expired. Message numbers approximate the time in microseconds.
@@ -55,8 +52,6 @@ public final class Inbox {
 
     private final Map<Origin, HandledMessage> lastMessageBySender = new LinkedHashMap<>();
     private final Set<Origin> queriedSenders = new HashSet<>();
-    /** The senders that an erasure does not wait for. Their entries are kept in case the erasure is abandoned. */
-    private final Set<Origin> ignoredForErasure = new HashSet<>();
 
     private final List<SenderEvicted> unstoredEvictions = new ArrayList<>();
 
@@ -87,7 +82,7 @@ public final class Inbox {
             lastMessageBySender.put(handled.origin(), handled);
             replyBytes += replySizeOf(handled) - (previous == null ? 0 : replySizeOf(previous));
             challengeTokens.remove(handled.origin());
-            ignoredForErasure.remove(handled.origin());
+
         } else if (entry instanceof SenderEvicted eviction) {
             evictSender(eviction.origin());
         } else if (entry instanceof EvictionWatermark watermark) {
@@ -102,7 +97,7 @@ public final class Inbox {
     private void evictSender(Origin origin) {
         HandledMessage evicted = lastMessageBySender.remove(origin);
         if (evicted != null) {
-            ignoredForErasure.remove(origin);
+
             replyBytes -= replySizeOf(evicted);
             highestEvictedNumber = Math.max(highestEvictedNumber, evicted.number());
         }
@@ -116,9 +111,7 @@ public final class Inbox {
     EncodedReply findReplyIfDuplicate(OutboxMessageKey key) {
         HandledMessage latest = lastMessageBySender.get(key.origin());
         if (latest != null) {
-            if (isDeferred(key) && latest.isErasing() && key.token() != InboxNotice.Challenge.ERASURE_TOKEN) {
-                return FailureCodec.challenge(InboxNotice.Challenge.ERASURE_TOKEN);
-            }
+
             if (key.number() > latest.number() || isDeferred(key)) {
                 return null;
             }
@@ -131,11 +124,6 @@ public final class Inbox {
     public boolean isDeferred(OutboxMessageKey key) {
         HandledMessage latest = lastMessageBySender.get(key.origin());
         return latest != null && latest.number() == key.number() && latest.isDeferred();
-    }
-
-    /** Returns whether a message has announced that it will erase this entity. */
-    public boolean hasErasingMessage() {
-        return lastMessageBySender.values().stream().anyMatch(HandledMessage::isErasing);
     }
 
     private @Nullable EncodedReply challengeUnlessTokenMatches(OutboxMessageKey key) {
@@ -157,55 +145,29 @@ public final class Inbox {
     /**
      * Returns the messages whose senders must now be asked whether they are settled, and marks those queries as in
      * flight.
+     *
+     * @param isErased whether all senders are queried, because the inbox is part of a tombstone
      */
-    public List<HandledMessage> takeSendersToQuery() {
+    public List<HandledMessage> takeSendersToQuery(boolean isErased) {
         List<HandledMessage> toQuery = new ArrayList<>();
         int excess =
-                lastMessageBySender.size() - (isDraining ? 0 : replyBytes > ReplyRetention.MAX_BYTES ? 1 : maxSenders);
+                lastMessageBySender.size() - (isErased ? 0 : replyBytes > ReplyRetention.MAX_BYTES ? 1 : maxSenders);
         int maxQueries = Math.max(MIN_CONCURRENT_QUERIES, Math.min(MAX_CONCURRENT_QUERIES, excess / 2));
         for (HandledMessage message : lastMessageBySender.values()) {
             if ((excess <= 0 && message.number() >= expiredBeforeMicros) || queriedSenders.size() >= maxQueries) {
                 break;
             }
             excess--;
-            if (!ignoredForErasure.contains(message.origin()) && queriedSenders.add(message.origin())) {
+            if (queriedSenders.add(message.origin())) {
                 toQuery.add(message);
             }
         }
         return toQuery;
     }
 
-    /**
-     * Prepares for erasure by querying all senders from now on, because an erased entity can no longer detect
-     * duplicates. Returns whether no sender delays the erasure.
-     */
-    boolean startDrainingAndCheckEmpty(@Nullable OutboxMessageKey erasing) {
-        isDraining = true;
-        boolean hasOwnRecord = erasing != null && isDeferred(erasing) && !ignoredForErasure.contains(erasing.origin());
-        return lastMessageBySender.size() == ignoredForErasure.size() + (hasOwnRecord ? 1 : 0);
-    }
-
-    /** Lets the erasure proceed without a sender that cannot be queried because no member hosts its entity type. */
-    public void ignoreForErasure(Origin origin) {
-        if (lastMessageBySender.containsKey(origin)) {
-            ignoredForErasure.add(origin);
-        }
-    }
-
     /** Returns whether a settlement query is awaiting its result. */
     public boolean hasQueriesInFlight() {
         return !queriedSenders.isEmpty();
-    }
-
-    /** Returns whether an erasure is waiting for this inbox to become empty. */
-    public boolean isDraining() {
-        return isDraining;
-    }
-
-    /** Returns to normal operation when no erasure is waiting anymore. */
-    public void stopDraining() {
-        isDraining = false;
-        ignoredForErasure.clear();
     }
 
     /**
@@ -245,8 +207,20 @@ public final class Inbox {
         unstoredEvictions.subList(0, count).clear();
     }
 
-    int senderCount() {
+    public int senderCount() {
         return lastMessageBySender.size();
+    }
+
+    /**
+     * Returns the entries that outlast an erasure. A reply stays until its sender has it, and one that is deferred is lost.
+     * The watermark alone is not needed, because an erased entity challenges all earlier messages.
+     */
+    List<DeliveryEntry> entriesAfterErasure() {
+        List<DeliveryEntry> entries = lastMessageBySender.isEmpty() ? new ArrayList<>() : allEntries();
+        entries.replaceAll(entry -> entry instanceof HandledMessage handled && handled.isDeferred()
+                ? new HandledMessage(handled.origin(), handled.number(), FailureCodec.lostToErasure())
+                : entry);
+        return entries;
     }
 
     /** Returns the entries that represent the whole inbox, for a snapshot or a durable state. */

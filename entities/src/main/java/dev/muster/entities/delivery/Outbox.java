@@ -1,12 +1,11 @@
 package dev.muster.entities.delivery;
 
 import dev.muster.entities.delivery.DeliveryEntry.Generation;
-import dev.muster.entities.delivery.DeliveryEntry.MessageErases;
 import dev.muster.entities.delivery.DeliveryEntry.MessageSettled;
+import dev.muster.entities.delivery.DeliveryEntry.MessagesOrphaned;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.RetryState.FailedMessage;
 import dev.muster.entities.foundation.request.EntityName;
-import dev.muster.entities.foundation.request.InboxNotice.Challenge;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.membership.retry.Backoff;
 import dev.muster.membership.wire.Pure;
@@ -39,10 +38,8 @@ import org.jspecify.annotations.Nullable;
  *              +-- failure, after a backoff
  * </pre>
  *
- * <p>An erasure also removes the record of the message that has caused it, so the sender keeps one instead. The
- * receiver first stores the message as unanswered, which keeps anything else from erasing it, and issues the
- * {@link Challenge#ERASURE_TOKEN}. The sender stores {@link MessageErases} and returns that token. A receiver that no
- * longer knows such a message can only have been erased by it.
+ * <p>The messages outlast an erasure of their sender. They are <em>orphaned</em> then, which means that no handler gets
+ * their replies.
  *
  * <p>Not thread safe; a {@link DeliveryState} owns it.
  */
@@ -85,8 +82,7 @@ public final class Outbox {
     /** The numbers of the messages whose replies have arrived but are not stored yet. */
     private final Set<Long> repliedNumbers = new TreeSet<>();
 
-    /** The unsettled messages that are about to erase their receivers, or have done so. */
-    private final Set<Long> erasingNumbers = new TreeSet<>();
+    private long lastOrphanedNumber;
 
     private static final class Lane {
         /** The queues whose first message can be sent now. */
@@ -119,8 +115,6 @@ public final class Outbox {
         private int failures;
         private long retryAtNanos;
         private long challengeToken;
-        /** The {@linkplain ErasureDeadlockProbes deadlock probes} that came with the last failure. */
-        private List<Long> probes = List.of();
 
         ReceiverQueue(Lane lane) {
             this.lane = lane;
@@ -144,10 +138,10 @@ public final class Outbox {
             unsettled.put(message.number(), message);
             totalBytes += estimatedBytesOf(message);
             enqueue(message);
-        } else if (entry instanceof MessageErases erasing && unsettled.containsKey(erasing.number())) {
-            erasingNumbers.add(erasing.number());
+        } else if (entry instanceof MessagesOrphaned orphans) {
+            lastOrphanedNumber = orphans.lastNumber();
         } else if (entry instanceof MessageSettled settled) {
-            erasingNumbers.remove(settled.number());
+
             repliedNumbers.remove(settled.number());
             OutgoingMessage message = unsettled.remove(settled.number());
             if (message != null) {
@@ -223,7 +217,7 @@ public final class Outbox {
         unscheduleQueue(queue);
         queue.failures = 0;
         queue.challengeToken = 0;
-        queue.probes = List.of();
+
         nextOverflowMillis = 0;
         if (queue.messages.isEmpty()) {
             queuesByReceiver.remove(message.queueId());
@@ -263,9 +257,7 @@ public final class Outbox {
         return new OutboxMessageKey(
                 new OutboxMessageKey.Origin(sender, generation.id()),
                 message.number(),
-                erasingNumbers.contains(message.number())
-                        ? Challenge.ERASURE_TOKEN
-                        : queue == null ? 0 : queue.challengeToken);
+                queue == null ? 0 : queue.challengeToken);
     }
 
     public boolean hasMessagesInFlight() {
@@ -335,16 +327,7 @@ public final class Outbox {
      * @param jitter a random value from 0 to 1, which spreads out the retries of messages that failed together
      * @return the number of consecutive failures of this message
      */
-    public int onSendFailed(OutgoingMessage message, long nowNanos, double jitter) {
-        return onSendFailed(message, nowNanos, jitter, List.of(), false);
-    }
-
-    /**
-     * Schedules a retry like the overload without probes, and records the {@linkplain ErasureDeadlockProbes deadlock
-     * probes} that came with the failure.
-     */
-    public int onSendFailed(
-            OutgoingMessage message, long nowNanos, double jitter, List<Long> probes, boolean isCausedByStore) {
+    public int onSendFailed(OutgoingMessage message, long nowNanos, double jitter, boolean isCausedByStore) {
         ReceiverQueue queue = queuesByReceiver.get(message.queueId());
         if (queue == null) {
             return 0;
@@ -352,7 +335,7 @@ public final class Outbox {
         unscheduleQueue(queue);
         Backoff backoff = isCausedByStore ? BACKOFF.forStore() : BACKOFF;
         queue.failures = isCausedByStore ? backoff.countFailure(queue.failures) : queue.failures + 1;
-        queue.probes = probes;
+
         queue.retryAtNanos = nowNanos + backoff.jitteredNanos(queue.failures, jitter);
         backingOffQueues.add(queue);
         return queue.failures;
@@ -365,29 +348,6 @@ public final class Outbox {
                 : Math.max(0, backingOffQueues.element().retryAtNanos - nowNanos);
     }
 
-    /**
-     * Returns whether erasing this entity would deadlock, because one of its messages is blocked by an erasure that in
-     * turn waits for this entity.
-     *
-     * @param handledNumber the number of the entity's message to itself that requests the erasure, or 0 if there is
-     *     none
-     */
-    public boolean isInErasureCycle(long handledNumber) {
-        return queuesByReceiver.values().stream()
-                .anyMatch(queue -> queue.messages.getFirst().number() == handledNumber
-                        ? queue.messages.size() > 1
-                        : queue.probes.contains(generation.id()));
-    }
-
-    /**
-     * Returns the {@linkplain ErasureDeadlockProbes deadlock probes} to append to a rejection when this outbox delays
-     * an erasure.
-     */
-    public List<Long> erasureProbes() {
-        return ErasureDeadlockProbes.selectProbes(
-                generation.id(), queuesByReceiver.values().stream().flatMap(queue -> queue.probes.stream()));
-    }
-
     List<Long> repliedMessageNumbers() {
         return List.copyOf(repliedNumbers);
     }
@@ -395,8 +355,7 @@ public final class Outbox {
     List<FailedMessage> failedMessages() {
         return queuesByReceiver.values().stream()
                 .filter(queue -> queue.failures > 0)
-                .map(queue -> new FailedMessage(
-                        queue.messages.getFirst().number(), queue.failures, queue.retryAtNanos, queue.probes))
+                .map(queue -> new FailedMessage(queue.messages.getFirst().number(), queue.failures, queue.retryAtNanos))
                 .sorted(Comparator.comparingLong(FailedMessage::number))
                 .toList();
     }
@@ -419,7 +378,7 @@ public final class Outbox {
                 unscheduleQueue(queue);
                 queue.failures = failed.failures();
                 queue.retryAtNanos = failed.retryAtNanos();
-                queue.probes = failed.probes();
+
                 backingOffQueues.add(queue);
             }
         }
@@ -463,9 +422,20 @@ public final class Outbox {
         return unsettled.size() - repliedNumbers.size();
     }
 
-    /** Returns the number of unanswered messages, not counting the one with this number. */
-    int unansweredCountExcept(long number) {
-        return unansweredCount() - (unsettled.containsKey(number) && !repliedNumbers.contains(number) ? 1 : 0);
+    /** Returns whether the sender of a message has been erased since. */
+    public boolean isOrphaned(OutgoingMessage message) {
+        return message.number() <= lastOrphanedNumber;
+    }
+
+    /** Returns the entries that outlast an erasure, which are none unless a message is unsettled. */
+    List<DeliveryEntry> entriesAfterErasure() {
+        List<DeliveryEntry> entries = new ArrayList<>();
+        if (!unsettled.isEmpty()) {
+            entries.add(generation);
+            entries.addAll(unsettled.values());
+            entries.add(new MessagesOrphaned(unsettled.lastKey()));
+        }
+        return entries;
     }
 
     /** Returns the messages that may still be resent, oldest first. */
@@ -485,7 +455,9 @@ public final class Outbox {
             entries.add(generation);
         }
         entries.addAll(unsettled.values());
-        erasingNumbers.forEach(number -> entries.add(new MessageErases(number)));
+        if (!unsettled.isEmpty() && unsettled.firstKey() <= lastOrphanedNumber) {
+            entries.add(new MessagesOrphaned(lastOrphanedNumber));
+        }
         return entries;
     }
 }

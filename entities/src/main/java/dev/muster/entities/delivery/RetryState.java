@@ -14,13 +14,8 @@ import java.util.Map;
  */
 public record RetryState(
         List<Long> repliedNumbers, List<FailedMessage> failedMessages, Map<Reminder, Long> postponedReminders) {
-    /**
-     * The backoff state of the first message in one receiver's queue.
-     *
-     * @param probes the {@linkplain ErasureDeadlockProbes deadlock probes} that came with its last failure. A cycle
-     *     could never be detected if its members lost them each time they are passivated
-     */
-    public record FailedMessage(long number, int failures, long retryAtNanos, List<Long> probes) {}
+    /** The backoff state of the first message in one receiver's queue. */
+    public record FailedMessage(long number, int failures, long retryAtNanos) {}
 
     public boolean isEmpty() {
         return repliedNumbers.isEmpty() && failedMessages.isEmpty() && postponedReminders.isEmpty();

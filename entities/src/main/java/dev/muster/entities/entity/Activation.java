@@ -89,6 +89,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     /** Whether the passivation in progress is an eviction, which the entity has not asked for. */
     private boolean isBeingEvicted;
 
+    /** Whether the last erasure has left outbox messages, whose attempts the shard has to keep. */
+    private boolean hasErasureLeftMessages;
+
     private volatile @Nullable EntityName awaited;
     private volatile boolean isPassivationRequested;
 
@@ -216,10 +219,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             if (instance != null && registration.origin() == instance.trackerIfPresent()) {
                 startWaitingWrite(registration);
             }
-        } else if (message instanceof ErasureCheck.Verdict verdict) {
-            if (verdict.turn().instance() == instance) {
-                perform(lifecycle().onErasureChecked(verdict.reasonToWait().isEmpty(), conditions), verdict);
-            }
+
         } else if (message instanceof TurnRunner.LeaseWait wait) {
             if (wait.instance() == instance) {
                 continueWithLease(wait);
@@ -468,6 +468,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 requireInstance().endRecovery(SUCCESS);
                 becomeEvictable();
                 unblockQueue();
+                if (requireInstance().hasDueWork()) {
+                    requestWakeup();
+                }
             }
             case RUN_ON_ACTIVATE -> runOnActivate();
             case PREPARE_FOR_QUERIES -> prepareForQueries(inputOf(subject));
@@ -475,7 +478,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case FAIL_START -> failRecovery(causeOf(subject));
             case FAIL_START_WITHOUT_LEASE -> tell(new NoLease(requireInstance()));
 
-            case RUN_DUE_WORK -> requireInstance().submit(StoredWork.DUE);
+            case RUN_DUE_WORK -> requireInstance().runDueWork();
             case RETRY_WAKEUP_LATER ->
                 shard().retryWakeupLater(
                                 entityId(),
@@ -507,12 +510,10 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                                         : new IllegalStateException("its shard has stopped"),
                                 Commit.Failure.FINAL);
 
-            case START_ERASURE -> turns().startCheckedErasure();
-            case POSTPONE_ERASURE -> turns().postponeErasure((ErasureCheck.Verdict) Objects.requireNonNull(subject));
-            case ERASE_DATA -> storage.erase();
-            case WITHDRAW_WAKEUP -> {
+            case ERASE_DATA -> turns().erasure().write();
+            case END_RESUMED_ERASURE -> {
                 requireInstance().endRecovery(SUCCESS);
-                shard().rescheduleWakeup(entityId(), WakeupSchedule.NEVER);
+                requireInstance().wakeup().update();
             }
             case ERASE_FROM_REMEMBERED -> {
                 closeStorage();
@@ -520,7 +521,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             }
             case COMPLETE_ERASURE -> completeErasure();
             case FORGET_DELIVERY_PROGRESS -> {
-                shard().forgetDeliveryState(entityId());
+                if (!hasErasureLeftMessages) {
+                    shard().forgetDeliveryState(entityId());
+                }
                 shard().unstoredReplies().onErased(entityId());
             }
 
@@ -855,12 +858,14 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     }
 
     private void completeErasure() {
+        Erasure erasure = turns().erasure();
+        hasErasureLeftMessages = erasure.leavesMessages();
         try {
             turns().onCommitted(() -> {});
         } catch (EntityFailure failure) { // The caller has already received the failure.
             logFailure(LOG, "was erased, but its thenReply or thenRun function failed", failure.userCause());
         }
-        shard().rescheduleWakeup(entityId(), WakeupSchedule.NEVER);
+        erasure.complete();
         endFailureStreak();
         perform(lifecycle().onErasureCompleted(conditions));
     }
@@ -969,13 +974,6 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     @Override
     boolean isReplaced(RequestDelivery delivery) {
         return instance != null && instance.behavior().replacesTell(delivery);
-    }
-
-    @Override
-    void onWaitingRequestLeft(RequestDelivery delivery, boolean isOvertaken) {
-        if (instance != null && isActive()) {
-            ErasureOrder.onHandedBack(instance, delivery, isOvertaken);
-        }
     }
 
     @Override

@@ -70,6 +70,8 @@ final class Commit {
     /** Null unless the write has failed, and waits as it is. */
     private @Nullable KeptWrite kept;
 
+    private @Nullable Erasure erasure;
+
     /** What is known about a write that has not committed. */
     enum Failure {
         /** It has not reached the store. */
@@ -83,8 +85,7 @@ final class Commit {
     private enum State {
         OPEN,
         FULL,
-        /** An erasure is waiting for its {@link ErasureCheck}. */
-        CHECKING,
+
         STARTED
     }
 
@@ -141,7 +142,8 @@ final class Commit {
         boolean isWrite = effect.isWrite() && !turn.isEmptyWrite();
         boolean isOrdinary =
                 (isWrite || effect instanceof BehaviorOutput.Reply || effect instanceof BehaviorOutput.Reject)
-                        && !mailbox.needs(Need.OWN_COMMIT);
+                        && !mailbox.needs(Need.OWN_COMMIT)
+                        && instance.storage().isPlain();
         if (members.isEmpty() && !(isWrite && isOrdinary)) {
             return false;
         }
@@ -256,7 +258,9 @@ final class Commit {
         state = State.STARTED;
         versionBefore = instance.storage().fencedVersion();
         if (isErasure()) {
-            startErasure(members.get(0).turn());
+            erasure = new Erasure(members.get(0).turn());
+            mailbox.lifecycle().onWriteStarted();
+            erasure.start();
             return;
         }
         EncodedWrite write =
@@ -310,17 +314,8 @@ final class Commit {
                                 || mailbox.isLastAttempt(member.turn().asRepeatableTell()));
     }
 
-    private void startErasure(Turn turn) {
-        boolean isRemembered = mailbox.shard().isRemembered();
-        if (isRemembered) {
-            mailbox.shard().tellOwner(new RememberedEntitiesActor.Mark(mailbox));
-        } else {
-            instance.storage().erase();
-        }
-        mailbox.deletionHold().onErasureStarted(mailbox.entityId());
-        mailbox.lifecycle().onErasureStarted(isRemembered);
-        BehaviorOutput erase = Objects.requireNonNull(turn.effect());
-        instance.featureFor(erase).perform(erase, turn);
+    Erasure erasure() {
+        return Objects.requireNonNull(erasure);
     }
 
     /** Passes each member to {@code release}, with the outputs that have waited for the commit. */
@@ -420,13 +415,8 @@ final class Commit {
                         : member.turn().asRepeatableTell() != null);
     }
 
-    void awaitErasureCheck() {
-        state = State.CHECKING;
-        mailbox.lifecycle().onWriteStarted();
-    }
-
     boolean isStarted() {
-        return state == State.STARTED || state == State.CHECKING;
+        return state == State.STARTED;
     }
 
     boolean isErasure() {

@@ -1,7 +1,5 @@
 package dev.muster.entities.entity;
 
-import dev.muster.entities.foundation.request.FailureCodec;
-import dev.muster.entities.delivery.StoredReply;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.EntityBehavior;
@@ -12,10 +10,12 @@ import dev.muster.entities.behavior.StateGuard;
 import dev.muster.entities.delivery.ArchiveLookup;
 import dev.muster.entities.delivery.DeliveryState;
 import dev.muster.entities.delivery.Outbox;
+import dev.muster.entities.delivery.StoredReply;
 import dev.muster.entities.entity.EntityFeature.Need;
 import dev.muster.entities.foundation.memory.HeapWalk;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
 import dev.muster.entities.foundation.observation.TraceContext;
+import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.foundation.watch.UpdateLog;
@@ -110,11 +110,14 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     @Override
     public DeliveryTracker getOrCreateTracker() {
         if (tracker == null) {
-            long seed = mailbox.platform().random().nextLong(1, Long.MAX_VALUE / 2);
-            tracker =
-                    new DeliveryTracker(typeContext().protocol(), typeContext().retention(), seed, mailbox.platform());
+            tracker = newTracker();
         }
         return tracker;
+    }
+
+    DeliveryTracker newTracker() {
+        long seed = mailbox.platform().random().nextLong(1, Long.MAX_VALUE / 2);
+        return new DeliveryTracker(typeContext().protocol(), typeContext().retention(), seed, mailbox.platform());
     }
 
     @Override
@@ -153,17 +156,10 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         return isErased() || !result.isValidIn((stored == null ? 0 : stored.pipeEpoch()) + storage.erasedAtNr());
     }
 
-    /** A journal plugin may lack the atomic write that they need. */
-    boolean canStoreDeliveryEntries() {
-        TypeProtocol protocol = typeContext().protocol();
-        return protocol.isDurable()
-                || (protocol.isEventSourced() && storage.store().hasFences());
-    }
-
     /** Returns the entity's entry in the wake-up schedule. Must not be called during the recovery. */
     public WakeupEntry wakeup() {
         if (wakeup == null) {
-            wakeup = new WakeupEntry(mailbox, getOrCreateTracker());
+            wakeup = new WakeupEntry(this);
         }
         return wakeup;
     }
@@ -218,7 +214,18 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
      * is nothing to store, or if it cannot be stored now.
      */
     public boolean storeDeliveryProgress() {
-        return tracker != null && tracker.hasUnstoredProgress() && storeDeliveryState();
+        return isErased() ? tidyTombstone() : tracker != null && tracker.hasUnstoredProgress() && storeDeliveryState();
+    }
+
+    /** See {@link Tombstone#tidy}. */
+    public boolean tidyTombstone() {
+        return Tombstone.tidy(this);
+    }
+
+    /** Continues the stored work, because the wake-up schedule has woken the entity. Requires a node lease. */
+    void runDueWork() {
+        submit(StoredWork.DUE);
+        Tombstone.onWakeup(this);
     }
 
     /** Starts a write if a feature needs one and the entity is idle. */
@@ -246,7 +253,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     boolean finishRecovery() {
         mailbox.shard().unreadableEntities().onRecovered(mailbox.entityId());
         mailbox.shard().unstoredReplies().onRecovered(mailbox.entityId(), storage.isErased());
-        if (tracker == null) {
+        if (tracker == null && !storage.hasErasedEvents()) {
             mailbox.shard().forgetDeliveryState(mailbox.entityId());
             return false;
         }
@@ -272,13 +279,9 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
                 : ArchiveLookup.NEW_KEY;
     }
 
-    /** Lets the archive of replies follow a write or an erasure that has committed. */
-    void updateArchive(boolean isErased) {
-        if (archive != null && (isErased || !archive.isCurrent())) {
-            archive.archive().discard(isErased);
-            archive = null;
-        }
-        if (archive == null && !isErased) {
+    /** Lets the archive of replies follow a write that has committed. */
+    void updateArchive() {
+        if (archive == null) {
             archive = ArchivedReplies.openIfNeeded(this);
         }
         if (archive != null) {
@@ -286,8 +289,17 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         }
     }
 
-    private boolean hasDueWork() {
-        return tracker != null && tracker.hasDueWork(mailbox.platform().currentTimeMillis());
+    /** Deletes the archived replies of an erased entity, and also the marks of its keys if no tombstone needs them. */
+    void discardArchive(boolean withMarks) {
+        if (archive != null) {
+            archive.archive().discard(withMarks);
+            archive = null;
+        }
+    }
+
+    boolean hasDueWork() {
+        return (tracker != null && tracker.hasDueWork(mailbox.platform().currentTimeMillis()))
+                || Tombstone.hasDueWork(this);
     }
 
     /** Ends the span of a recovery that is not followed by {@code onActivate}. */

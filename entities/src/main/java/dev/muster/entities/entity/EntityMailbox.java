@@ -262,8 +262,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         }
     }
 
-    /** Is called for a request that has waited here, and goes to the next owner. See {@link ErasureOrder}. */
-    abstract void onWaitingRequestLeft(RequestDelivery delivery, boolean isOvertaken);
+    void onWaitingRequestLeft(RequestDelivery delivery, boolean isOvertaken) {}
 
     /** Frees the room of replaced tells before their turn, because a burst of restarts would fill the queue. */
     final void dropReplacedTells() {

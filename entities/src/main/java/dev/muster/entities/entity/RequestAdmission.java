@@ -5,7 +5,6 @@ import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.ProcessState;
 import dev.muster.entities.delivery.ArchiveLookup;
 import dev.muster.entities.delivery.DeliveryState;
-import dev.muster.entities.delivery.Outbox;
 import dev.muster.entities.delivery.StoredReply;
 import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.IdempotencyKey;
@@ -71,7 +70,7 @@ public final class RequestAdmission {
             } else {
                 delivery.replyTo().fail(ReplyStatus.REJECTED, "not yet");
             }
-            instance.storeDeliveryProgress(); // The receiver may be waiting to be erased, and will ask again.
+            instance.storeDeliveryProgress(); // The receiver will ask again.
             return;
         }
         if (delivery.key() instanceof IdempotencyKey key && instance.mustWaitForArchive(delivery)) {
@@ -226,7 +225,7 @@ public final class RequestAdmission {
             return false;
         }
         return !(delivery.key() instanceof OutboxMessageKey key)
-                || admitOutboxMessage(delivery, key, instance.mailbox(), instance.getOrCreateTracker());
+                || admitOutboxMessage(delivery, key, instance.mailbox());
     }
 
     /** Carries out the verdict on a keyed request. Returns false, and has done nothing, if its handler has to run. */
@@ -326,19 +325,8 @@ public final class RequestAdmission {
      * Returns whether a new message from another entity's outbox may be handled now. If not, the sender gets a failure
      * and retries.
      */
-    private boolean admitOutboxMessage(
-            RequestDelivery delivery, OutboxMessageKey key, EntityMailbox mailbox, DeliveryTracker tracker) {
-        Outbox outbox = tracker.outbox();
-        // An entity that is waiting to be erased accepts messages only while it has unanswered ones of its own, because
-        // rejecting them could block the receiver that it is waiting for.
-        InputQueue queue = mailbox.queueIfPresent();
-        if (queue != null
-                && queue.isWaitingToErase()
-                && !tracker.isDeferredMessage(key)
-                && (outbox == null || outbox.unansweredCount() == 0)) {
-            delivery.replyTo().requestRetry(delivery, delivery.label() + " is about to be erased");
-            return false;
-        }
+    private boolean admitOutboxMessage(RequestDelivery delivery, OutboxMessageKey key, EntityMailbox mailbox) {
+
         FailedMessages failed = mailbox.failedMessagesIfPresent();
         if (failed != null && !failed.admit(key, mailbox.platform().nanoTime())) {
             delivery.replyTo()

@@ -7,16 +7,12 @@ import dev.muster.entities.behavior.SideEffectCollector.InputSource;
 import dev.muster.entities.behavior.TellBackPressure;
 import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.delivery.DeliveryEntry;
-import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.entities.delivery.Outbox;
 import dev.muster.entities.foundation.observation.ObservedActivity;
-import dev.muster.entities.foundation.request.ActivationTell;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.request.ExpiringAsk;
-import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.IdempotencyKey;
-import dev.muster.entities.foundation.request.InboxNotice.Challenge;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entities.foundation.request.ReplyStatus;
 import dev.muster.entities.foundation.request.ReplyTo;
@@ -30,16 +26,12 @@ import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.sharding.UnserializableMessage;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** The turn of an ask, a tell or a message from another entity's outbox. */
 public final class RequestTurn extends Turn {
     private final RequestDelivery delivery;
     private final Class<?> requestType;
-
-    /** Whether the sender first has to store that its message erases this entity; see {@link Outbox}. */
-    private boolean needsConfirmation;
 
     /** Whether the entity's check has refused this caller, which says nothing about others with the same key. */
     private boolean isRefused;
@@ -64,10 +56,6 @@ public final class RequestTurn extends Turn {
         return requestType;
     }
 
-    public boolean needsConfirmation() {
-        return needsConfirmation;
-    }
-
     @Override
     public @Nullable KeyedRequestId keyedId() {
         return KeyedRequestId.of(delivery);
@@ -76,35 +64,6 @@ public final class RequestTurn extends Turn {
     @Override
     public boolean isFromCaller() {
         return delivery.isFromCaller();
-    }
-
-    @Override
-    boolean servesSender() {
-        return !isFromCaller() || !(isOwnWork() || replyTo() instanceof ActivationTell);
-    }
-
-    @Override
-    protected OptionalLong waitId() {
-        return OptionalLong.of(ErasureOrder.idOf(delivery, instance()));
-    }
-
-    @Override
-    long waitExpiryMillis() {
-        return ErasureOrder.expiryOf(delivery, instance());
-    }
-
-    @Override
-    protected boolean keepsWaiting() {
-        return needsConfirmation;
-    }
-
-    /** Fails an ask or drops a tell whose erasure has been overtaken. */
-    void refuseErasure(String reason) {
-        if (mustNotRunAgain()) {
-            replyTo().fail(ReplyStatus.ENTITY_FAILED, reason + "; its handler has started outside work");
-        } else {
-            instance().mailbox().rejectExpired(delivery, FailureCodec.overtakenText(reason));
-        }
     }
 
     @Override
@@ -400,9 +359,7 @@ public final class RequestTurn extends Turn {
     void answer(BehaviorOutput ending) {
         EntityMailbox mailbox = instance().mailbox();
         ReplyTo replyTo = delivery.replyTo();
-        if (needsConfirmation && ending instanceof BehaviorOutput.Reply) {
-            replyTo.replyEncoded(FailureCodec.challenge(Challenge.ERASURE_TOKEN));
-        } else if (ending instanceof BehaviorOutput.Reply reply) {
+        if (ending instanceof BehaviorOutput.Reply reply) {
             boolean isErasure = mailbox.isWriting(); // Any other write has ended before its reply.
             if (delivery.key() != null && (isErasure || hasAttemptTimedOut())) {
                 share(mailbox.entities().typeContext().encodeReply(requestType, reply.value()));
@@ -474,36 +431,6 @@ public final class RequestTurn extends Turn {
     }
 
     @Override
-    void requireErasable() {
-        DeliveryTracker tracker = instance().getOrCreateTracker();
-        Outbox outbox = tracker.outbox();
-        needsConfirmation = delivery.key() instanceof OutboxMessageKey key
-                && !(outbox != null && isFromSelf(outbox))
-                && !(key.token() == Challenge.ERASURE_TOKEN && tracker.isDeferredMessage(key));
-        if (needsConfirmation) {
-            throw new WriteBlockedException("its sender has not confirmed the erasure", true, () -> true);
-        }
-    }
-
-    @Override
-    protected @Nullable List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
-        if (needsConfirmation && delivery.key() instanceof OutboxMessageKey key) {
-            instance().getOrCreateTracker().beginEntries(List.of(HandledMessage.erasing(key)));
-            return instance().behavior().storeDeliveryState();
-        }
-        return blocked.isErasure()
-                        && isStoredWork()
-                        && instance().getOrCreateTracker().isInErasureCycle()
-                ? instance()
-                        .behavior()
-                        .rejectIdempotent(
-                                new BehaviorOutput.Reject(
-                                        instance().mailbox().label()
-                                                + " cannot be erased, because its own stored messages are waiting for this erasure"))
-                : null;
-    }
-
-    @Override
     protected void retryLater(RuntimeException reason) {
         if (mustNotRunAgain() && (!(reason instanceof WriteBlockedException) || isPassing())) {
             delivery.replyTo()
@@ -525,20 +452,13 @@ public final class RequestTurn extends Turn {
             return;
         }
         String text = delivery.label() + " cannot do this yet: " + blocked.getMessage();
-        DeliveryTracker tracker = instance().trackerIfPresent();
-        Outbox outbox = tracker == null ? null : tracker.outbox();
         if (isFromCaller() && instance().behavior().environment().waitsForOutbox()) {
             instance().mailbox().getOrCreateQueue().block(delivery, blocked);
         } else if (isFromCaller()) {
             delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
-        } else if (blocked.isErasure() && outbox != null && outbox.unansweredCount() > 0 && !isFromSelf(outbox)) {
-            delivery.replyTo().replyEncoded(FailureCodec.erasureBlocked(text, outbox.erasureProbes()));
+
         } else { // Its sender sends nothing else to this entity until then.
             delivery.replyTo().requestRetry(delivery, text);
         }
-    }
-
-    private boolean isFromSelf(Outbox outbox) {
-        return delivery.key() instanceof OutboxMessageKey key && key.origin().generation() == outbox.generationId();
     }
 }

@@ -8,7 +8,5 @@ public enum StoredWork {
     /** The wake-up schedule has woken the entity. */
     DUE,
     /** A turn is waiting for that work. */
-    AWAITED,
-    /** A turn that would erase the entity has just begun to wait for it. */
-    AWAITED_BY_ERASURE
+    AWAITED
 }

@@ -5,7 +5,6 @@ import dev.muster.entities.behavior.SentAsks;
 import dev.muster.entities.behavior.SideEffectCollector.InputSource;
 import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.delivery.DeliveryEntry;
-import dev.muster.entities.delivery.WaitingRequests;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
 import dev.muster.entities.foundation.observation.ObservedActivity;
 import dev.muster.entities.foundation.request.ReplyTo;
@@ -17,7 +16,6 @@ import dev.muster.sharding.RequestContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,40 +67,6 @@ public class Turn {
 
     /** Returns whether the input is an ask or a tell. */
     public boolean isFromCaller() {
-        return false;
-    }
-
-    /** Returns whether the input comes from another entity or a caller, as opposed to the entity's own work. */
-    boolean servesSender() {
-        return false;
-    }
-
-    /** Returns what identifies the input among the {@link WaitingRequests}, if anything does. */
-    protected OptionalLong waitId() {
-        return OptionalLong.empty();
-    }
-
-    /** Returns the time after which an input that waits no longer comes again. */
-    long waitExpiryMillis() {
-        return isStoredWork() ? WaitingRequests.NEVER : ErasureOrder.expiryOfUnstoredInput(instance);
-    }
-
-    /** Returns the {@link #waitId} of an input that cannot outlive its instance, and is not the same as an equal one. */
-    protected static long waitIdOfIdentity(Object input) {
-        return WaitingRequests.idOf("local " + System.identityHashCode(input));
-    }
-
-    protected static long waitIdOfTimer(Object timer) {
-        return WaitingRequests.asScheduled(waitIdOfIdentity(timer));
-    }
-
-    /** Returns the {@link #waitId} that a request would have as a tell. */
-    protected final OptionalLong waitIdOfTell(Object request) {
-        return OptionalLong.of(ErasureOrder.idOfRequest(request, context, instance));
-    }
-
-    /** Returns whether the write is a step of the input's wait, so that its handler will run again. */
-    protected boolean keepsWaiting() {
         return false;
     }
 
@@ -242,24 +206,9 @@ public class Turn {
         }
     }
 
-    /** Follows {@link #keepSentAsks} if the entity goes on, so that it can store them for its next owner. */
-    final void storeSentAsks() {
-        String asks = isStoredWork() && sentAsks != null && hasSentAsk() ? sentAsks.encode() : null;
-        if (asks != null) {
-            ErasureOrder.storeSentAsks(this, asks);
-        }
-    }
-
     /** Returns the encoded {@link SentAsks} of a run on an earlier owner, or an empty text. */
     String asksOfEarlierOwner() {
-        return isStoredWork() ? ErasureOrder.findSentAsks(this) : "";
-    }
-
-    /** Lets the next attempt of an input whose handler has failed start afresh, in case its stored asks were the cause. */
-    final void forgetSentAsks() {
-        if (isStoredWork() && !asksOfEarlierOwner().isEmpty()) {
-            instance.mailbox().shard().postponedAsks().keep(this, new SentAsks());
-        }
+        return "";
     }
 
     final void onHandlerReturned() {
@@ -309,6 +258,11 @@ public class Turn {
         observation = ActiveObservation.NONE;
     }
 
+    /** Returns whether the write can only remove stored work, so that an erased entity stays erased. */
+    protected boolean keepsTombstone() {
+        return false;
+    }
+
     /** Returns whether the input is an outbox message, a reply to one or a reminder, which have their own backoff. */
     protected boolean isStoredWork() {
         return false;
@@ -341,24 +295,16 @@ public class Turn {
     /** Is called when the turn ends without any effect, because the node has lost its lease. */
     protected void onLeaseLost() {}
 
-    /** Returns the outputs to perform instead of a blocked write if waiting would deadlock, and otherwise null. */
-    protected @Nullable List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
-        return null;
-    }
-
     /**
      * Arranges another attempt for an input whose effects have been discarded.
      *
-     * @param reason a {@link ReleaseMismatchException}, an {@link ErasureHeldException} or a {@link WriteBlockedException}
+     * @param reason a {@link ReleaseMismatchException} or a {@link WriteBlockedException}
      */
     protected void retryLater(RuntimeException reason) {}
 
     protected static Duration retryDelayFor(RuntimeException reason) {
         return reason instanceof WriteBlockedException ? BLOCKED_DELAY : ROLLOUT_DELAY;
     }
-
-    /** Throws {@link WriteBlockedException} if the input itself keeps the entity from being erased now. */
-    void requireErasable() {}
 
     /** Returns the class of a request whose handler has started outside work, and otherwise null. */
     @Nullable

@@ -3,9 +3,9 @@ package dev.muster.entities.entity;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.WriteBlockedException;
+import dev.muster.entities.delivery.LegacyErasures;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
 import dev.muster.entities.foundation.observation.TurnObserver;
-import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.ReplyTo;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.membership.log.OneLineLogger;
@@ -142,15 +142,16 @@ final class TurnRunner {
 
     /** Any write is encoded first, so that no output has been performed if encoding fails. */
     private void perform(Turn turn) {
+        if (turn.effect() instanceof BehaviorOutput.Erase) {
+            rejectIfOvertaken(turn);
+        }
         Throwable obstacle = turn.encode();
         if (obstacle == null) {
             performOutputs(turn);
-        } else if (obstacle instanceof ReleaseMismatchException
-                || obstacle instanceof ErasureHeldException
-                || obstacle instanceof WriteBlockedException) {
+        } else if (obstacle instanceof ReleaseMismatchException || obstacle instanceof WriteBlockedException) {
+
             postpone(turn, (RuntimeException) obstacle);
-        } else if (obstacle instanceof ErasureOvertakenException) {
-            refuseErasure(turn, String.valueOf(obstacle.getMessage()));
+
         } else {
             fail(
                     turn,
@@ -187,11 +188,7 @@ final class TurnRunner {
             fail(turn, fail.cause());
         } else if (output.isWrite() || output instanceof BehaviorOutput.Erase) {
             Commit alone = Commit.of(turn);
-            if (output.isWrite() || new ErasureCheck(turn).tryPassNow()) {
-                alone.start();
-            } else {
-                alone.awaitErasureCheck();
-            }
+            alone.start();
             commit = alone;
         } else if (held == null || !held.tryHoldTimer(output)) {
             if (output instanceof BehaviorOutput.DeferReply) {
@@ -229,7 +226,7 @@ final class TurnRunner {
         boolean wasOpen = end(turn, Result.FAILED, cause);
         instance.behavior().environment().onEntityFailed(cause, wasOpen ? turn.replyTo() : ReplyTo.IGNORE);
         if (wasOpen) {
-            turn.forgetSentAsks();
+
             turn.onFailed(cause);
             turn.answer(new BehaviorOutput.Fail(cause));
         }
@@ -246,48 +243,31 @@ final class TurnRunner {
     private void postpone(Turn turn, RuntimeException reason) {
         turn.keepSentAsks();
         discardEffects(turn);
-        ErasureOrder.onPostponed(turn, reason);
-        turn.storeSentAsks();
-        List<BehaviorOutput> instead =
-                reason instanceof WriteBlockedException blocked ? turn.avoidWaiting(blocked) : null;
-        if (instead != null) {
-            turn.setOutputs(instead);
-            perform(turn);
-            return;
-        }
+
         end(turn, Result.REFUSED, null);
         turn.retryLater(reason);
         if (reason instanceof WriteBlockedException blocked
                 && blocked.waitsForStoredMessages()
                 && instance.trackerIfPresent() != null) {
-            instance.submit(blocked.isErasure() ? StoredWork.AWAITED_BY_ERASURE : StoredWork.AWAITED);
+            instance.submit(StoredWork.AWAITED);
         }
     }
 
-    /** Undoes an erasure for good. Stored work ends in a stored rejection, which its sender gets or the log shows. */
-    private void refuseErasure(Turn turn, String reason) {
-        discardEffects(turn);
-        if (turn instanceof RequestTurn request && request.isFromCaller()) {
-            end(turn, Result.REFUSED, null);
-            request.refuseErasure(reason);
-        } else {
+    /** Turns an erasure into a stored rejection if an earlier release has marked it; see {@link LegacyErasures}. */
+    private void rejectIfOvertaken(Turn turn) {
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        if (tracker != null && tracker.isOvertakenErasure()) {
+            discardEffects(turn);
             turn.setOutputs(instance.behavior()
-                    .rejectIdempotent(new BehaviorOutput.Reject(FailureCodec.ERASURE_OVERTAKEN, reason)));
-            perform(turn);
+                    .rejectIdempotent(new BehaviorOutput.Reject(
+                            LegacyErasures.OVERTAKEN_CODE,
+                            mailbox.label() + " was not erased, because a later request has written to it")));
         }
     }
 
-    /** Starts the erasure that has passed its {@link ErasureCheck}. */
-    void startCheckedErasure() {
-        Objects.requireNonNull(commit).start();
-    }
-
-    /** Undoes the turn whose erasure has not passed it. */
-    void postponeErasure(ErasureCheck.Verdict verdict) {
-        commit = null;
-        postpone(
-                verdict.turn(), new ErasureHeldException(verdict.reasonToWait().orElse("its node has lost its lease")));
-        notifyOrThrow();
+    /** Returns the erasure that is in progress or has just committed. */
+    Erasure erasure() {
+        return Objects.requireNonNull(commit).erasure();
     }
 
     void discardEffects(Turn turn) {
@@ -356,7 +336,7 @@ final class TurnRunner {
                 onSucceeded.run();
             }
         });
-        instance.updateArchive(committed.isErasure());
+
         if (committed.isErasure()) {
             try {
                 notifyOrThrow();
@@ -365,6 +345,7 @@ final class TurnRunner {
             }
             return;
         }
+        instance.updateArchive();
         notifyOrThrow();
         if (instance.trackerIfPresent() != null && mailbox.hasLease()) {
             instance.submit(StoredWork.COMMITTED);

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * that adds such work waits until the schedule covers it. Not thread safe.
  */
 public final class WakeupEntry {
+    private final EntityInstance instance;
     private final EntityMailbox mailbox;
     private final DeliveryTracker tracker;
 
@@ -27,9 +28,10 @@ public final class WakeupEntry {
             Runnable write,
             @Nullable Throwable failure) {}
 
-    WakeupEntry(EntityMailbox mailbox, DeliveryTracker tracker) {
-        this.mailbox = mailbox;
-        this.tracker = tracker;
+    WakeupEntry(EntityInstance instance) {
+        this.instance = instance;
+        this.mailbox = instance.mailbox();
+        this.tracker = instance.getOrCreateTracker();
     }
 
     /**
@@ -84,7 +86,10 @@ public final class WakeupEntry {
     }
 
     private long nextWakeupMillis() {
-        return tracker.nextWakeupMillis(
-                mailbox.platform().currentTimeMillis(), mailbox.platform().nanoTime());
+        return Math.min(
+                Tombstone.nextWakeupMillis(instance),
+                tracker.nextWakeupMillis(
+                        mailbox.platform().currentTimeMillis(),
+                        mailbox.platform().nanoTime()));
     }
 }

@@ -5,6 +5,7 @@ import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.entities.foundation.observation.TraceContext;
 import dev.muster.entities.foundation.request.ActivationTell;
 import dev.muster.entities.storage.EntityStorage;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
@@ -18,13 +19,11 @@ final class WriteEncoder {
     private WriteEncoder() {}
 
     /**
-     * Returns the encoded write, or null if the turn stores nothing. For an erasure, it only checks that the entity can
-     * be erased now.
+     * Returns the encoded write, or null if the turn stores nothing. An erasure leaves its changes with the tracker.
      *
      * @throws ReleaseMismatchException if some member could not read the stored data
      * @throws WriteBlockedException if pending outbox messages have to be delivered first
-     * @throws ErasureOvertakenException if an erasure would remove the write of a later request
-     * @throws ErasureHeldException if an earlier tell, which is waiting, would erase the events
+     *
      */
     static EntityStorage.@Nullable EncodedWrite encode(Turn turn) {
         EntityMailbox mailbox = turn.instance().mailbox();
@@ -56,9 +55,7 @@ final class WriteEncoder {
             typeContext.rollout().onCall();
         }
         if (effect instanceof BehaviorOutput.Persist persist) {
-            if (turn instanceof RequestTurn && instance.mailbox().holdsErasingTell()) {
-                throw new ErasureHeldException("a consumer may need its events, and later writes wait behind it");
-            }
+
             List<Object> toApply = typeContext.protocol().detachFromState(persist.events());
             RequestContext stored = turn.context().isEmpty()
                     ? turn.context()
@@ -67,6 +64,10 @@ final class WriteEncoder {
         }
         if (effect instanceof BehaviorOutput.Save save) {
             return storage.save(save.state(), () -> prepareFullDeliveryState(turn));
+        }
+        if (effect instanceof BehaviorOutput.Erase || Tombstone.encodes(turn)) {
+            prepareRemains(turn);
+            return effect instanceof BehaviorOutput.Erase ? null : Tombstone.encode(turn);
         }
         if (effect instanceof BehaviorOutput.StoreDeliveryState) {
             return typeContext.protocol().isDurable()
@@ -80,21 +81,7 @@ final class WriteEncoder {
                 && (backlog.isPassing(turn.input()) || !backlog.isRunning(turn.input()))) {
             backlog.onPassedWithoutReply();
         }
-        if (backlog != null && effect instanceof BehaviorOutput.Erase) {
-            requireOwnTurn(turn);
-            if (backlog.mustNotErase(turn.input())) {
-                throw new WriteBlockedException("a later message has changed it", true, () -> true);
-            }
-        }
-        ErasureOrder.checkWithoutWrite(turn);
-        DeliveryTracker tracker = instance.trackerIfPresent();
-        if (effect instanceof BehaviorOutput.Erase
-                && tracker != null
-                && typeContext.environment().waitsForOutbox()) {
-            instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
-            tracker.requireErasable();
-            turn.requireErasable();
-        }
+
         return null;
     }
 
@@ -113,7 +100,7 @@ final class WriteEncoder {
         EntityTypeContext typeContext = instance.typeContext();
         EntityBehavior behavior = instance.behavior();
         requireOwnTurn(turn);
-        ErasureOrder.requireNoHold(turn);
+
         String trace = turn.observation().beginWrite();
         DeliveryTracker tracker = behavior.pendingDeliveryEntries().isEmpty()
                 ? instance.trackerIfPresent()
@@ -139,9 +126,28 @@ final class WriteEncoder {
         if (mustCheckReply) {
             ReleaseGate.checkReply(typeContext, changes, requestType);
         }
-        ErasureOrder.prepareWrite(turn, tracker);
+
         instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
         return tracker.pendingChanges();
+    }
+
+    /** Prepares the changes that a tombstone has to include. Nothing can make such a write wait. */
+    private static void prepareRemains(Turn turn) {
+        EntityInstance instance = turn.instance();
+        DeliveryTracker tracker = instance.trackerIfPresent();
+        if (tracker == null) {
+            return;
+        }
+        tracker.prepareWrite(
+                instance.behavior(),
+                instance.typeContext().environment().now(),
+                false,
+                null,
+                TraceContext.NONE,
+                () -> {});
+        if (turn.effect() instanceof BehaviorOutput.Erase) {
+            instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
+        }
     }
 
     private static void applyEvents(Turn turn, List<Object> events) {

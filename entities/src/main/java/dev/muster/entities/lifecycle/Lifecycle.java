@@ -49,7 +49,8 @@ import org.jspecify.annotations.Nullable;
  * It runs {@code onActivate} before the first of them, and then works like a new entity, except that being read must not
  * bring it back: it is not remembered, and holds its timers until something that it follows changes. Any other call revives
  * it, and so do a singleton's poll and a handler whose outputs need an active entity. It then continues with REGISTERING or
- * ACTIVE, and keeps its instance and those outputs, so that no user code runs twice.
+ * ACTIVE, and keeps its instance and those outputs, so that no user code runs twice. An erased entity whose tombstone
+ * has work is DORMANT too, and returns there from WRITING after it has updated that tombstone.
  *
  * <p>The data and the list of remembered entities cannot change in one write. The list therefore marks the entity before
  * its data is erased. After a failure or a crash, a marked entity is probed. If it is erased, it leaves the list, and
@@ -234,7 +235,10 @@ public final class Lifecycle {
                 purpose = input == Control.ACTIVATE ? Purpose.PROBE_THEN_SERVE : purpose;
                 isErasureUnconfirmed |= input == Control.RESUME_ERASURE;
             }
-            return input instanceof Control ? NONE : STASH;
+            boolean concernsDormant = isProbing()
+                    && phase == Phase.WRITING
+                    && (input == Control.ACTIVATE || input == Control.RESUME_ERASURE);
+            return input instanceof Control && !concernsDormant ? NONE : STASH;
         }
         requestPassivation((Control) input);
         return pendingPassivation == Control.PASSIVATE ? List.of(Output.ABORT_LONG_RECOVERY) : NONE;
@@ -289,7 +293,8 @@ public final class Lifecycle {
             case INACTIVE, REGISTERING, DORMANT, MARKING, UNREGISTERING, BACKING_OFF, AWAITING_LEASE -> NONE;
             case RECOVERING -> List.of(hasSucceeded ? Output.FINISH_RECOVERY : Output.FAIL_START);
             case ACTIVE -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : NONE;
-            case WRITING -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : endWrite(hasSucceeded);
+            case WRITING ->
+                result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : endWrite(hasSucceeded, conditions);
             case ERASING -> hasSucceeded ? continueErasure(conditions) : stopAfterStoreFailure(conditions);
         };
     }
@@ -363,16 +368,16 @@ public final class Lifecycle {
      * Continues after a recovery.
      *
      * @param hasDueWork whether the stored data contains work that can be done now
-     * @param isErased whether the entity was erased and has stored nothing since
+     * @param isErased whether the entity was erased and has stored nothing but its tombstone since
      */
     public List<Output> onRecovered(boolean hasDueWork, boolean isErased, Conditions conditions) {
-        if (!isProbing() || hasDueWork || hasCommands(conditions)) {
+        if (!isProbing() || (hasDueWork && !isErased) || hasCommands(conditions)) {
             return finishStart(conditions);
         }
         if (isErasureUnconfirmed) {
             return isErased ? unregister() : finishStart(conditions);
         }
-        if (!conditions.hasQueuedWork()) {
+        if (!hasDueWork && !conditions.hasQueuedWork()) {
             return List.of(Output.ANSWER_PROBES);
         }
         return isErased ? becomeDormant(conditions) : finishStart(conditions);
@@ -507,21 +512,13 @@ public final class Lifecycle {
         moveTo(isMarking ? Phase.MARKING : Phase.ERASING);
     }
 
-    /** Continues an erasure that has waited, as a write, for the consumers of the entity's events. */
-    public List<Output> onErasureChecked(boolean isAllowed, Conditions conditions) {
-        if (phase != Phase.WRITING) {
-            return NONE;
-        }
-        if (isAllowed && conditions.hasLease()) {
-            return List.of(Output.START_ERASURE);
-        }
-        moveTo(Phase.ACTIVE);
-        return List.of(Output.POSTPONE_ERASURE, Output.FINISH_INPUT);
-    }
-
     /** Ends a wait for the archive of replies or for the node lease, which counts as a write. */
     public void onWaitEnded() {
-        moveTo(Phase.ACTIVE);
+        leaveWriting();
+    }
+
+    private void leaveWriting() {
+        moveTo(isProbing() ? Phase.DORMANT : Phase.ACTIVE);
     }
 
     private List<Output> eraseData() {
@@ -534,14 +531,17 @@ public final class Lifecycle {
         if (phase != Phase.WRITING) {
             return NONE;
         }
-        moveTo(Phase.ACTIVE);
+        leaveWriting();
         return List.of(Output.REFUSE_UNSTARTED_WRITE);
     }
 
-    private List<Output> endWrite(boolean isCommitted) {
-        moveTo(Phase.ACTIVE);
+    private List<Output> endWrite(boolean isCommitted, Conditions conditions) {
+        leaveWriting();
         if (!isCommitted) {
             return List.of(Output.FAIL_REJECTED_WRITE);
+        }
+        if (isProbing() && conditions.isRemembered()) { // A check during the write was skipped.
+            return concat(COMPLETE_WRITE, checkDormancyLater());
         }
         return instance == Instance.PASSIVATED
                 ? concat(COMPLETE_WRITE, List.of(Output.CHECK_PASSIVATION))
@@ -563,7 +563,7 @@ public final class Lifecycle {
     private List<Output> finishErasure(Conditions conditions) {
         isErasureUnconfirmed = false;
         return isProbing()
-                ? concat(List.of(Output.WITHDRAW_WAKEUP), onErasureCompleted(conditions))
+                ? concat(List.of(Output.END_RESUMED_ERASURE), onErasureCompleted(conditions))
                 : List.of(Output.COMPLETE_ERASURE);
     }
 
@@ -725,13 +725,15 @@ public final class Lifecycle {
     private boolean isConsistent() {
         boolean isLoaded = instance == Instance.CREATED || instance == Instance.PREPARED;
         boolean isServing = !isProbing() && (instance == Instance.ACTIVATED || instance == Instance.PASSIVATED);
+        boolean isDormant = isLoaded && purpose == Purpose.PROBE && !isErasureUnconfirmed;
         return switch (phase) {
             case INACTIVE, AWAITING_LEASE -> instance == Instance.NONE;
             case BACKING_OFF -> instance == Instance.NONE && afterBackoff != null;
             case REGISTERING -> !isProbing() && (instance == Instance.NONE || isLoaded);
             case RECOVERING -> isLoaded;
-            case DORMANT -> isLoaded && purpose == Purpose.PROBE && !isErasureUnconfirmed;
-            case ACTIVE, WRITING -> isServing && !isErasureUnconfirmed;
+            case DORMANT -> isDormant;
+            case ACTIVE -> isServing && !isErasureUnconfirmed;
+            case WRITING -> isDormant || (isServing && !isErasureUnconfirmed);
             case MARKING -> isServing && isErasureUnconfirmed;
             case ERASING -> isServing;
             case UNREGISTERING -> (isProbing() ? isLoaded : isServing) && isErasureUnconfirmed;

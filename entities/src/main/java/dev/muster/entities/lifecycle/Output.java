@@ -84,18 +84,14 @@ public enum Output {
 
     // Erasing.
 
-    /** Calls {@link Lifecycle#onErasureStarted}. */
-    START_ERASURE,
-    /** Discards the effects of the input that has asked for the erasure, and arranges another attempt. */
-    POSTPONE_ERASURE,
     /** Then {@link Lifecycle#onStoreResult}. */
     ERASE_DATA,
-    /** Ends the recovery of an entity whose erasure was interrupted, and removes it from the wake-up schedule. */
-    WITHDRAW_WAKEUP,
+    /** Ends the recovery of an entity whose erasure was interrupted, and leaves only the wake-up of its tombstone. */
+    END_RESUMED_ERASURE,
 
     /** Then {@link Lifecycle#onRememberedListUpdated}. */
     ERASE_FROM_REMEMBERED,
-    /** Replies, and withdraws the wake-up and the failure streak; then {@link Lifecycle#onErasureCompleted}. */
+    /** Replies, ends the failure streak, and leaves only the wake-up of the tombstone; then {@link Lifecycle#onErasureCompleted}. */
     COMPLETE_ERASURE,
     /** Drops what the shard keeps in memory about the entity's messages and replies. */
     FORGET_DELIVERY_PROGRESS,

@@ -8,7 +8,7 @@ public enum Phase {
     REGISTERING,
     /** An instance is being created and loaded. */
     RECOVERING,
-    /** The entity is erased, and an instance serves reads from its initial state. It cannot write or run timers. */
+    /** The entity is erased, and an instance serves reads from its initial state. It runs no timers, and writes only its tombstone. */
     DORMANT,
     /** The only phase in which inputs can start a write. */
     ACTIVE,

@@ -7,6 +7,7 @@ import dev.muster.entities.behavior.ProcessState;
 import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.Inbox;
+import dev.muster.entities.delivery.LegacyErasures;
 import dev.muster.entities.delivery.Outbox;
 import dev.muster.entities.entity.EntityFeature;
 import dev.muster.entities.entity.EntityInstance;
@@ -27,8 +28,8 @@ import dev.muster.sharding.RequestRejected;
 import dev.muster.sharding.UnansweredMessages;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -55,10 +56,6 @@ public final class MessageRelay implements EntityFeature {
     private static final Duration FORWARDER_FLUSH_DELAY = Duration.ofSeconds(1);
     /** How often a blocked reminder checks whether its wait is over. */
     private static final Duration BLOCKED_POLL_INTERVAL = Duration.ofMillis(200);
-    /**
-     * An erasure that has not been retried for this long was abandoned. Longer than the longest backoff of a message.
-     */
-    private static final long ERASURE_TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
     /** A warning is logged when a message has failed this many times in a row. */
     private static final int FAILURES_BEFORE_WARNING = 8;
 
@@ -81,10 +78,7 @@ public final class MessageRelay implements EntityFeature {
     private boolean isProgressFlushScheduled;
 
     private long progressFlushNanos;
-    private long lastErasureAttemptNanos;
 
-    /** The challenges of erasing messages that wait for a {@link ConfirmationTurn}. Null if there is none. */
-    private @Nullable List<SendOutcome> unconfirmed;
     /** An input that waits for a node lease, and needs the relay of the current instance. */
     private interface RelayInput extends FeatureInput {
         void handle(MessageRelay relay);
@@ -100,12 +94,9 @@ public final class MessageRelay implements EntityFeature {
         }
     }
 
-    /** The outcome of sending the outbox message with the given number and token: a reply or a failure. */
+    /** The outcome of sending the outbox message with the given number: a reply or a failure. */
     record SendOutcome(
-            long number,
-            long token,
-            @Nullable Object reply,
-            @Nullable Throwable failure) implements RelayInput {
+            long number, @Nullable Object reply, @Nullable Throwable failure) implements RelayInput {
         @Override
         public void handle(MessageRelay relay) {
             relay.onOutcome(this);
@@ -170,9 +161,7 @@ public final class MessageRelay implements EntityFeature {
             removeResolvedFailures();
             return;
         }
-        if (work == StoredWork.AWAITED_BY_ERASURE) {
-            lastErasureAttemptNanos = mailbox.platform().nanoTime();
-        }
+
         sendPending();
         if (work == StoredWork.DUE) {
             reminders.fireNext();
@@ -194,42 +183,25 @@ public final class MessageRelay implements EntityFeature {
         }
     }
 
-    void confirmErasure(SendOutcome challenge) {
-        if (unconfirmed == null) {
-            unconfirmed = new ArrayList<>();
-            mailbox.tell((RelayInput) MessageRelay::storeConfirmations);
-        }
-        unconfirmed.add(challenge);
-    }
-
-    private void storeConfirmations() {
-        List<SendOutcome> challenges = unconfirmed;
-        Outbox outbox = tracker.outbox();
-        unconfirmed = null;
-        if (challenges != null && outbox != null) {
-            new ConfirmationTurn(instance, this, outbox, challenges).handle();
-        }
-    }
-
-    /** Ends a message that has erased its receiver, if the reply was lost and so no longer exists anywhere. */
+    /** Ends a message that has erased its receiver under an earlier release, which has kept no reply. */
     private SendOutcome withoutErasedReply(SendOutcome outcome, OutgoingMessage message) {
-        if (outcome.token() != Challenge.ERASURE_TOKEN
-                || !(InboxNotice.of(outcome.failure()) instanceof Challenge challenge)
-                || challenge.token() == Challenge.ERASURE_TOKEN) {
+        LegacyErasures legacy = Objects.requireNonNull(tracker.state()).legacyErasures();
+        if (legacy == null
+                || !legacy.isConfirmed(message.number())
+                || !(InboxNotice.of(outcome.failure()) instanceof Challenge)) {
             return outcome;
         }
         Throwable failure = typeContext.outboxSender().hasVoidReply(message)
                 ? null
-                : FailureCodec.decode(FailureCodec.rejected(
-                                FailureCodec.RECEIVER_ERASED,
-                                "the message has erased its receiver, and the reply was lost",
-                                true))
-                        .toException();
-        return new SendOutcome(outcome.number(), outcome.token(), null, failure);
+                : FailureCodec.decode(FailureCodec.lostToErasure()).toException();
+        return new SendOutcome(outcome.number(), null, failure);
     }
 
     @Override
     public void onCommitted(List<Envelope> journalEntries) {
+        if (instance.isErased()) { // A tombstone drops its outbox when that is empty.
+            publishUnanswered();
+        }
         removeResolvedFailures();
     }
 
@@ -267,8 +239,8 @@ public final class MessageRelay implements EntityFeature {
                     outbox.takeMessagesToSend(mailbox.platform().nanoTime())) {
                 OutboxMessageKey key = outbox.deduplicationKeyOf(message, self());
                 send(message, key)
-                        .whenComplete((reply, failure) ->
-                                report(message, new SendOutcome(message.number(), key.token(), reply, failure)));
+                        .whenComplete(
+                                (reply, failure) -> report(message, new SendOutcome(message.number(), reply, failure)));
             }
             scheduleNextAttempt(outbox);
             publishUnanswered();
@@ -306,10 +278,8 @@ public final class MessageRelay implements EntityFeature {
     }
 
     private void sendSettlementQueries(Inbox inbox) {
-        if (inbox.isDraining() && mailbox.platform().nanoTime() - lastErasureAttemptNanos > ERASURE_TIMEOUT_NANOS) {
-            inbox.stopDraining();
-        }
-        for (HandledMessage handled : inbox.takeSendersToQuery()) {
+
+        for (HandledMessage handled : inbox.takeSendersToQuery(instance.isErased())) {
             Queue<SettlementResult> results = arrivedResults == null ? new ConcurrentLinkedQueue<>() : arrivedResults;
             arrivedResults = results;
             typeContext.outboxSender().queryIsSettled(handled).whenComplete((isSettled, failure) -> {
@@ -396,25 +366,23 @@ public final class MessageRelay implements EntityFeature {
         if (inbox != null && applyArrivedResults(inbox)) {
             sendSettlementQueries(inbox);
         }
+        if (inbox != null && !inbox.hasQueriesInFlight()) {
+            instance.tidyTombstone();
+        }
     }
 
-    /** Returns whether a sender was evicted or no longer delays an erasure. */
+    /** Returns whether a sender was evicted. A tombstone does not wait for a sender whose type no member hosts. */
     private boolean applyArrivedResults(Inbox inbox) {
         if (arrivedResults == null) {
             return false;
         }
         boolean hasProgressed = false;
         for (SettlementResult result = arrivedResults.poll(); result != null; result = arrivedResults.poll()) {
-            inbox.onSettlementQueryResult(result.message(), result.isSettled());
-            boolean isIgnored = !result.isSettled()
-                    && inbox.isDraining()
-                    && !typeContext
-                            .outboxSender()
-                            .isHosted(result.message().origin().sender().type());
-            if (isIgnored) {
-                inbox.ignoreForErasure(result.message().origin());
-            }
-            hasProgressed |= result.isSettled() || isIgnored;
+            String senderType = result.message().origin().sender().type();
+            boolean isEvicted = result.isSettled()
+                    || (instance.isErased() && !typeContext.outboxSender().isHosted(senderType));
+            inbox.onSettlementQueryResult(result.message(), isEvicted);
+            hasProgressed |= isEvicted;
         }
         return hasProgressed;
     }
@@ -431,7 +399,6 @@ public final class MessageRelay implements EntityFeature {
                 message,
                 mailbox.platform().nanoTime(),
                 mailbox.platform().random().nextDouble(),
-                InboxNotice.probesOf(outcome.failure()),
                 isCausedByStore);
         if (failures == FAILURES_BEFORE_WARNING && !isCausedByStore) {
             LOG.warn(

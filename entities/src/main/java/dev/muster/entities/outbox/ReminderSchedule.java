@@ -4,12 +4,10 @@ import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.behavior.WriteBlockedException;
-import dev.muster.entities.delivery.DeferredOutboxReply;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
-import dev.muster.entities.delivery.DeliveryState;
+import dev.muster.entities.delivery.LegacyReply;
 import dev.muster.entities.delivery.Reminders;
-import dev.muster.entities.delivery.WaitingRequests;
 import dev.muster.entities.entity.EntityInstance;
 import dev.muster.entities.entity.EntityMailbox;
 import dev.muster.entities.entity.EntityTypeContext;
@@ -31,7 +29,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -79,8 +76,7 @@ final class ReminderSchedule {
     /** Returns whether Muster has set a reminder in order to delete data. */
     private boolean isExpiry(Reminder reminder) {
         ProcessType process = mailbox.entities().typeContext().protocol().process();
-        return reminder.name().equals(DeliveryState.TOMBSTONE_REMINDER)
-                || (process != null && process.isExpiry(reminder.name()));
+        return process != null && process.isExpiry(reminder.name());
     }
 
     private void fire(Reminder due) {
@@ -118,7 +114,7 @@ final class ReminderSchedule {
     private List<BehaviorOutput> runHandler(Turn turn, Reminder due) {
         EntityTypeContext typeContext = instance.typeContext();
         EntityBehavior behavior = instance.behavior();
-        DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(due);
+        LegacyReply deferred = LegacyReply.fromReminder(due);
         if (deferred == null) {
             Object request = typeContext.protocol().decodeRequest(due.request());
             typeContext
@@ -211,18 +207,13 @@ final class ReminderSchedule {
 
         @Override
         protected Object rerunId() {
-            DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(due);
+            LegacyReply deferred = LegacyReply.fromReminder(due);
             return deferred == null ? due : deferred.message();
         }
 
         @Override
         protected boolean isStoredWork() {
             return true;
-        }
-
-        @Override
-        protected OptionalLong waitId() {
-            return OptionalLong.of(WaitingRequests.idOf(due));
         }
 
         @Override

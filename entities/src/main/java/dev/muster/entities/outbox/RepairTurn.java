@@ -2,10 +2,9 @@ package dev.muster.entities.outbox;
 
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.EntityBehavior;
-import dev.muster.entities.behavior.WriteBlockedException;
-import dev.muster.entities.delivery.DeferredOutboxReply;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
+import dev.muster.entities.delivery.LegacyReply;
 import dev.muster.entities.entity.EntityFailure;
 import dev.muster.entities.entity.EntityInstance;
 import dev.muster.entities.entity.EntityTypeContext;
@@ -13,8 +12,6 @@ import dev.muster.entities.entity.OverdueItem;
 import dev.muster.entities.entity.StoredWork;
 import dev.muster.entities.entity.Turn;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
-import dev.muster.entities.foundation.request.EncodedReply;
-import dev.muster.entities.foundation.request.ReplyStatus;
 import dev.muster.entities.outbox.RepairCommand.Action;
 import dev.muster.entityapi.protocol.ProcessType;
 import dev.muster.sharding.RequestOutcome;
@@ -74,7 +71,8 @@ final class RepairTurn extends Turn {
 
     private void discardMessage(OutgoingMessage message) {
         ProcessType process = typeContext.protocol().process();
-        if (process != null) {
+        boolean isOrphaned = Objects.requireNonNull(relay.tracker().outbox()).isOrphaned(message);
+        if (process != null && !isOrphaned) {
             command.refuse(process.discardRefusal());
             return;
         }
@@ -86,7 +84,7 @@ final class RepairTurn extends Turn {
         if (latest != null && latest.isAnswered()) {
             // A rejection would make the sender compensate for a message that may have taken effect.
             command.setPendingEffect("the receiver had answered it, so its answer was dropped and no handler ran");
-        } else if (command.action() == Action.REMOVE) {
+        } else if (isOrphaned || command.action() == Action.REMOVE) {
             command.setPendingEffect("no handler ran" + MAY_BE_HANDLED);
         } else {
             try {
@@ -137,7 +135,7 @@ final class RepairTurn extends Turn {
     }
 
     private static boolean belongsTo(ProcessType process, Reminder reminder) {
-        DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(reminder);
+        LegacyReply deferred = LegacyReply.fromReminder(reminder);
         return deferred == null
                 ? process.ownsReminder(reminder.name())
                 : !deferred.message().tag().isEmpty();
@@ -159,6 +157,11 @@ final class RepairTurn extends Turn {
     }
 
     @Override
+    protected boolean keepsTombstone() {
+        return true;
+    }
+
+    @Override
     protected boolean isStoredWork() {
         return true;
     }
@@ -166,7 +169,7 @@ final class RepairTurn extends Turn {
     @Override
     protected void onCommitted(boolean isErasure) {
         if (isErasure) {
-            relay.progress().remove(instance.mailbox().entityId());
+            relay.progress().failedAttempts().remove(instance.mailbox().entityId());
         }
         command.onWriteCommitted();
     }
@@ -179,15 +182,5 @@ final class RepairTurn extends Turn {
     @Override
     protected void onLeaseLost() {
         command.refuse("its node has no lease; try again");
-    }
-
-    /** Stores the rejection, whose handler then runs later. */
-    @Override
-    protected List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
-        relay.tracker()
-                .beginDeferredReply(new DeferredOutboxReply(
-                        Objects.requireNonNull(FailedAttempts.findMessage(command.item(), relay.tracker())),
-                        EncodedReply.failure(ReplyStatus.REJECTED, RepairCommand.DISCARD_REASON)));
-        return instance.behavior().storeDeliveryState();
     }
 }

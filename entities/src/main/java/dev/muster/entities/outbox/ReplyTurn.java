@@ -3,17 +3,12 @@ package dev.muster.entities.outbox;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.behavior.HandlerRegistry;
-import dev.muster.entities.behavior.WriteBlockedException;
-import dev.muster.entities.delivery.DeferredOutboxReply;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.Outbox;
-import dev.muster.entities.delivery.WaitingRequests;
 import dev.muster.entities.entity.EntityFailure;
 import dev.muster.entities.entity.EntityInstance;
 import dev.muster.entities.entity.Turn;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
-import dev.muster.entities.foundation.request.EncodedReply;
-import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.InboxNotice;
 import dev.muster.entities.outbox.MessageRelay.SendOutcome;
 import dev.muster.entityapi.codec.Decoded;
@@ -21,11 +16,9 @@ import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.entityapi.protocol.UnreadValues;
 import dev.muster.entityapi.schema.UnreadComponent;
 import dev.muster.membership.log.OneLineLogger;
-import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,7 +31,6 @@ final class ReplyTurn extends Turn {
     private final Outbox outbox;
     private final OutgoingMessage message;
     private final SendOutcome outcome;
-    private boolean isDeferred;
 
     /** Stands for a reply in metrics and spans. Its simple name is the documented value of the {@code request} tag. */
     interface Answer {}
@@ -82,9 +74,11 @@ final class ReplyTurn extends Turn {
             String reason = String.valueOf(rejected.getMessage());
             if (!tryRunHandler(
                     request -> behavior.receiveRejection(message.tag(), request, code, reason, rejected.outcome()))) {
-                String advice = relay.isForwarder()
-                        ? "the consumer skips it and continues"
-                        : "register a handler with onRejected(...) to react to this";
+                String advice = outbox.isOrphaned(message)
+                        ? "its sender has been erased"
+                        : relay.isForwarder()
+                                ? "the consumer skips it and continues"
+                                : "register a handler with onRejected(...) to react to this";
                 instance().mailbox().entities().counters().unhandledRejections.increment();
                 // Each is logged, because nothing else remains of the stored message.
                 LOG.warn(
@@ -96,9 +90,7 @@ final class ReplyTurn extends Turn {
                         advice);
                 outbox.onReply(message);
             }
-        } else if (notice instanceof InboxNotice.Challenge challenge
-                && challenge.token() == InboxNotice.Challenge.ERASURE_TOKEN) {
-            relay.confirmErasure(outcome);
+
         } else if (notice instanceof InboxNotice.Challenge challenge) {
             outbox.onChallenge(message, challenge.token());
         } else if (notice instanceof InboxNotice.Refused refused && handlesRejection()) {
@@ -150,7 +142,7 @@ final class ReplyTurn extends Turn {
      * sent only after the handler's write has committed.
      */
     private boolean tryRunHandler(Function<Object, @Nullable List<BehaviorOutput>> handler) {
-        if (!instance().behavior().handlers().hasResponseHandlers()) {
+        if (outbox.isOrphaned(message) || !instance().behavior().handlers().hasResponseHandlers()) {
             return false;
         }
         Object request = instance().typeContext().outboxSender().decodeMessage(message);
@@ -171,35 +163,10 @@ final class ReplyTurn extends Turn {
     }
 
     @Override
-    protected OptionalLong waitId() {
-        return OptionalLong.of(WaitingRequests.idOf(DeferredOutboxReply.reminderNameOf(message)));
-    }
-
-    @Override
-    protected boolean keepsWaiting() {
-        return isDeferred;
-    }
-
-    @Override
     protected void onFailed(Throwable cause) {
         if (outbox.findInFlight(message.number()) != null) { // A reply function can fail after the commit.
             relay.onDeliveryFailed(outbox, message, outcome, cause);
         }
-    }
-
-    /** Handling a reply is what unblocks the entity, so the reply is stored, and its handler runs later. */
-    @Override
-    protected List<BehaviorOutput> avoidWaiting(WriteBlockedException blocked) {
-        EncodedReply answer = outcome.failure() instanceof RequestRejected rejected
-                ? FailureCodec.rejected(
-                        rejected.code().orElse(null),
-                        String.valueOf(rejected.getMessage()),
-                        rejected.outcome() == RequestOutcome.APPLIED)
-                : EncodedReply.success(
-                        instance().typeContext().outboxSender().encodeReply(message, valueOf(outcome.reply())));
-        isDeferred = true;
-        relay.tracker().beginDeferredReply(new DeferredOutboxReply(message, answer));
-        return instance().behavior().storeDeliveryState();
     }
 
     @Override

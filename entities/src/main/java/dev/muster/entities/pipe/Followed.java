@@ -14,7 +14,6 @@ import dev.muster.sharding.Update;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -228,11 +227,6 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
             @Override
             protected Object rerunId() {
                 return Followed.this;
-            }
-
-            @Override
-            protected OptionalLong waitId() {
-                return OptionalLong.of(waitIdOfIdentity(Followed.this));
             }
 
             @Override

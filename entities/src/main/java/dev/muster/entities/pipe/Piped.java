@@ -9,7 +9,6 @@ import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.lifecycle.Input;
 import dev.muster.sharding.UnserializableMessage;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,11 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param countedBy the instance that counts this pipe as pending
  */
-public record Piped(
-        NodePipeSink sink,
-        Supplier<Object> request,
-        String trace,
-        EntityInstance countedBy)
+public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, EntityInstance countedBy)
         implements FeatureInput {
     @Override
     public Input kind() {
@@ -114,11 +109,6 @@ public record Piped(
         }
 
         @Override
-        protected OptionalLong waitId() {
-            return produced == null ? OptionalLong.empty() : waitIdOfTell(produced);
-        }
-
-        @Override
         protected void onLeaseLost() {
             RequestDelivery again = asRepeatableTell();
             if (again != null) {
@@ -137,7 +127,8 @@ public record Piped(
          */
         @Override
         protected boolean skipsBackoff() {
-            return result.isEarlierResult() && !(result.isStartWork() && instance().behavior().hasPendingPipes());
+            return result.isEarlierResult()
+                    && !(result.isStartWork() && instance().behavior().hasPendingPipes());
         }
 
         /**
@@ -155,13 +146,7 @@ public record Piped(
             instance().behavior().markPipePendingAgain();
             instance()
                     .mailbox()
-                    .tellAfter(
-                            retryDelayFor(reason),
-                            new Piped(
-                                    result.sink,
-                                    result.request,
-                                    result.trace,
-                                    instance()));
+                    .tellAfter(retryDelayFor(reason), new Piped(result.sink, result.request, result.trace, instance()));
         }
     }
 }

@@ -1,6 +1,5 @@
 package dev.muster.entities.pipe;
 
-import java.util.LinkedHashMap;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.BehaviorOutput.Cancel;
 import dev.muster.entities.behavior.BehaviorOutput.Erase;
@@ -18,6 +17,7 @@ import dev.muster.entities.foundation.observation.TraceContext;
 import dev.muster.entities.pipe.RunningTimers.TimerFired;
 import dev.muster.sharding.RequestContext;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -251,7 +251,9 @@ public final class PipesAndTimers implements EntityFeature {
      * result for one from before an erasure. Thread safe; the result may be stale.
      */
     private boolean isPinned(NodePipeSink pipe) {
-        return !pipe.isObsolete() && (mailbox.shard().servesOnlyRequests() || pipe.origin().instance().isErased());
+        return !pipe.isObsolete()
+                && (mailbox.shard().servesOnlyRequests()
+                        || pipe.origin().instance().isErased());
     }
 
     private boolean hasPinnedPipe() {
@@ -293,11 +295,6 @@ public final class PipesAndTimers implements EntityFeature {
             @Override
             protected Object rerunId() {
                 return identityOf(timer); // The next tick of a repeating timer takes the place of another run.
-            }
-
-            @Override
-            protected OptionalLong waitId() {
-                return timer.period() == null ? OptionalLong.of(waitIdOfTimer(timer)) : OptionalLong.empty();
             }
 
             @Override

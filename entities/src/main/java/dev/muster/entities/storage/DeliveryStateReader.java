@@ -27,12 +27,14 @@ public final class DeliveryStateReader {
      * Returns the parts of the delivery state in the order in which they must be applied.
      *
      * @param snapshots returns the newest snapshot that is stored under an ID
+     * @param journals returns the journal of a persistence id
      */
     public static List<DeliveryRecord> read(
             String typeName,
             String entityId,
             Function<String, Optional<SelectedSnapshot>> snapshots,
-            StateRebuilder.EventSource eventSource) {
+            Function<String, StateRebuilder.EventSource> journals) {
+        String persistenceId = TypeStorage.persistenceIdOf(typeName, entityId);
         for (int attempt = 1; ; attempt++) {
             DeliveryStateReader reader = new DeliveryStateReader();
             Arrays.stream(SnapshotSlot.values())
@@ -40,7 +42,12 @@ public final class DeliveryStateReader {
                     .max(Comparator.comparingLong(
                             snapshot -> snapshot.metadata().sequenceNr()))
                     .ifPresent(reader::startFromSnapshot);
-            reader.skipTo(eventSource.replay(reader.readTo + 1, reader::onJournalEntry));
+            long highestNr = journals.apply(persistenceId).replay(reader.readTo + 1, reader::onJournalEntry);
+            reader.skipTo(highestNr);
+            if (highestNr > reader.readTo) {
+                journals.apply(TombstoneJournal.idOf(persistenceId))
+                        .replay(1, entry -> reader.onTombstone(entry, highestNr));
+            }
             // A gap means that the owner has just deleted events in favor of a newer snapshot.
             if (!reader.hasGap || attempt == MAX_ATTEMPTS) {
                 return reader.parts;
@@ -57,10 +64,21 @@ public final class DeliveryStateReader {
 
     private void onJournalEntry(PersistentRepr stored) {
         skipTo(stored.sequenceNr() - 1);
+        if (ErasureEntries.isErasure(stored.payload())) {
+            parts.clear();
+        }
         if (stored.payload() instanceof StoredDeliveryState deliveryState) {
             parts.add(deliveryState.part());
         }
         readTo = stored.sequenceNr();
+    }
+
+    private void onTombstone(PersistentRepr stored, long highestNr) {
+        if (stored.payload() instanceof StoredDeliveryState tombstone
+                && TombstoneJournal.isCurrent(tombstone.part(), highestNr)) {
+            parts.clear();
+            parts.add(tombstone.part());
+        }
     }
 
     private void skipTo(long sequenceNr) {

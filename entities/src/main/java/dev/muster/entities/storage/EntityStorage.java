@@ -111,9 +111,27 @@ public interface EntityStorage {
         throw new AssertionError("a write was kept for an entity without storage");
     }
 
-    /** Returns whether the recovery has found that the entity was erased, and has stored nothing since. */
+    /** Returns whether the entity was erased, and has stored nothing but its tombstone since. */
     default boolean isErased() {
         return false;
+    }
+
+    /** Returns whether an erased entity has a tombstone that only {@link #updateTombstone} removes. */
+    default boolean hasTombstone() {
+        return false;
+    }
+
+    /** Returns whether an erasure has left the events in the journal, until {@link #finishErasure}. */
+    default boolean hasErasedEvents() {
+        return false;
+    }
+
+    /**
+     * Returns false while a tombstone beside the journal or erased events are involved in each write. Writes must not be
+     * {@linkplain #combine combined} then, and every erasure takes several steps.
+     */
+    default boolean isPlain() {
+        return true;
     }
 
     /** Returns the sequence number at which an event-sourced entity was last erased, or 0. */
@@ -194,9 +212,24 @@ public interface EntityStorage {
     /** Undoes changes in place after a write was discarded. If this throws, the entity must restart. */
     default void restoreCommittedState(Instance instance) {}
 
-    /** Starts erasing all stored data of the entity. This storage cannot be used afterward. */
-    default void erase() {
+    /**
+     * Starts erasing the entity. This storage cannot be used afterward.
+     *
+     * @param tombstone the delivery state that remains, which may be empty
+     * @param keepsEvents whether a consumer still needs the events
+     */
+    default void erase(DeliveryRecord tombstone, boolean keepsEvents) {
         throw new AssertionError("erasure was requested for an entity without storage");
+    }
+
+    /** Returns a write that replaces the tombstone of an erased entity, or removes it if the new one is empty. */
+    default EncodedWrite updateTombstone(DeliveryRecord tombstone) {
+        throw new AssertionError("an entity without storage has no tombstone");
+    }
+
+    /** Returns a write that deletes the erased events, and keeps the tombstone or the new entity's whole delivery state. */
+    default EncodedWrite finishErasure(DeliveryRecord remains) {
+        throw new AssertionError("an entity that is not event-sourced has no erased events");
     }
 
     /** Called after a write has committed and the behavior has the new state. This is where a due snapshot is taken. */

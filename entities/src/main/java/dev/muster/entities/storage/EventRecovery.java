@@ -16,6 +16,8 @@ import dev.muster.sharding.UnserializableMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.pekko.persistence.SelectedSnapshot;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,6 +80,9 @@ final class EventRecovery implements PagedReplay.Listener {
     /** The newest event or snapshot that Muster did not write, or null if none was found. */
     private @Nullable ForeignItem foreignItem;
 
+    /** Whether the last entry has revived the entity, so that its tombstone journal may not have been cleared. */
+    private boolean endsWithRevival;
+
     private record ForeignItem(String kind, long sequenceNr, Object value) {
         UnserializableMessage toFailure() {
             return UnreadableData.foreignDataFailure(kind + " " + sequenceNr, value);
@@ -98,6 +103,8 @@ final class EventRecovery implements PagedReplay.Listener {
         runContained(() -> {
             cancelReplay();
             foreignItem = null;
+            endsWithRevival = false;
+            storage.closeErasure();
             List<String> snapshotIds = storage.snapshots().snapshotIds();
             storage.whenComplete(
                     storage.openNewSession().loadSnapshots(snapshotIds.get(0), snapshotIds.get(1)),
@@ -211,7 +218,17 @@ final class EventRecovery implements PagedReplay.Listener {
     private void apply(Envelope stored, long sequenceNr) {
         ThreadProgress.beginInput(storage.entity());
         try {
-            if (!replay.apply(stored, sequenceNr) && stored instanceof StoredDeliveryState deliveryState) {
+            if (ErasureEntries.isErasure(stored)) {
+                resetToInitialState();
+                instance.getOrCreateTracker()
+                        .startNewGeneration(instance.behavior().now());
+            }
+            if (ErasureEntries.isErasure(stored) || storage.hasErasedEvents()) {
+                storage.getOrCreateErasure().onEntry(stored);
+            }
+            endsWithRevival = ErasureEntries.isRevival(stored);
+            replay.apply(stored, sequenceNr);
+            if (stored instanceof StoredDeliveryState deliveryState) {
                 instance.restoreDeliveryState(deliveryState.part());
             }
         } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared.
@@ -260,19 +277,64 @@ final class EventRecovery implements PagedReplay.Listener {
     @Override
     public void onCompleted(long highestSequenceNr) {
         long lastSequenceNr = Math.max(highestSequenceNr, replay.replayedTo());
-        if (tryContinueAfter(lastSequenceNr) && !failOnForeignItem() && !failOnLostEvents(lastSequenceNr)) {
-            if (foreignItem != null) {
-                LOG.warn(
-                        "[{}] ignores the data up to number {}, which other code stored under its persistence id",
-                        storage.entity().label(),
-                        foreignItem.sequenceNr());
-            }
-            storage.onRecovered(lastSequenceNr);
-            if (previousGenerationEnd > 0 && (plan.startSnapshot() != null || plan.unusedSnapshotsUpTo() > 0)) {
-                storage.snapshots().deleteErasedGeneration(previousGenerationEnd);
-            }
-            storage.snapshots().afterRecovery(instance, lastSequenceNr, plan.startsFromCurrentSchema());
+        boolean isEmptied = lastSequenceNr > replay.replayedTo();
+        if (!tryContinueAfter(lastSequenceNr) || failOnForeignItem() || failOnLostEvents(lastSequenceNr)) {
+            return;
         }
+        if (isEmptied) {
+            continueAfter(
+                    storage.getOrCreateErasure().acquireTombstone(), found -> onTombstoneRead(found, lastSequenceNr));
+        } else if (endsWithRevival) {
+            continueAfter(storage.getOrCreateErasure().acquireTombstone(), found -> clearTombstone(lastSequenceNr));
+        } else {
+            complete(lastSequenceNr);
+        }
+    }
+
+    private void onTombstoneRead(@Nullable StoredDeliveryState found, long lastSequenceNr) {
+        if (found == null || !TombstoneJournal.isCurrent(found.part(), lastSequenceNr)) {
+            clearTombstone(lastSequenceNr);
+            return;
+        }
+        long erasedAtNr = EntityGenerations.readErasure(found.part());
+        storage.startGenerationAt(erasedAtNr);
+        if (ErasureEntries.isRevival(found)) {
+            continueAfter(storage.getOrCreateErasure().resumeRevival(found), revived -> {
+                resetToInitialState();
+                start();
+            });
+        } else {
+            instance.restoreDeliveryState(found.part());
+            complete(erasedAtNr);
+        }
+    }
+
+    private void clearTombstone(long lastSequenceNr) {
+        continueAfter(storage.getOrCreateErasure().clearTombstone(), cleared -> {
+            storage.closeErasure();
+            complete(lastSequenceNr);
+        });
+    }
+
+    private void complete(long lastSequenceNr) {
+        if (foreignItem != null) {
+            LOG.warn(
+                    "[{}] ignores the data up to number {}, which other code stored under its persistence id",
+                    storage.entity().label(),
+                    foreignItem.sequenceNr());
+        }
+        storage.onRecovered(lastSequenceNr);
+        if (storage.hasErasedEvents() && storage.isErased()) { // Another unfinished erasure may end at the same number.
+            instance.getOrCreateTracker().endPipeEpoch();
+        }
+        if (previousGenerationEnd > 0 && (plan.startSnapshot() != null || plan.unusedSnapshotsUpTo() > 0)) {
+            storage.snapshots().deleteErasedGeneration(previousGenerationEnd);
+        }
+        storage.snapshots().afterRecovery(instance, lastSequenceNr, plan.startsFromCurrentSchema());
+    }
+
+    private <T extends @Nullable Object> void continueAfter(CompletableFuture<T> operation, Consumer<T> next) {
+        storage.whenComplete(operation, result -> runContained(() -> next.accept(result)), this::fail);
     }
 
     /** A journal throws {@link NoSuchElementException} if the events to replay have been deleted. */

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores an event-sourced entity's events. {@link EventRecovery} loads them, and {@link SnapshotWriter} saves the
- * snapshots and deletes what they replace.
+ * snapshots and deletes what they replace. {@link JournalErasure} takes the writes of an entity with a tombstone.
  *
- * <p>The three classes are not thread safe. They run as part of the entity's activation: each result of the journal
+ * <p>These classes are not thread safe. They run as part of the entity's activation: each result of the journal
  * returns through its mailbox, as a {@link Continuation} or a {@link Report}. So an entity needs no actor, and the
  * user's {@code apply} and upcasts run on the entity threads.
  */
@@ -57,6 +57,11 @@ final class EventStorage implements EntityStorage {
     private @Nullable UnreadableData unreadableData;
     private boolean isErasing;
 
+    /** Null unless the entity has had a tombstone or an unfinished erasure since its recovery began. */
+    private @Nullable JournalErasure erasure;
+
+    private @Nullable Instance instance;
+
     EventStorage(Client entity, TypeStorage type, SystemStore store, MemoryBudget budget) {
         this.entity = entity;
         this.type = type;
@@ -76,7 +81,7 @@ final class EventStorage implements EntityStorage {
 
     @Override
     public long lastSequenceNr() {
-        return lastSequenceNr;
+        return hasErasedEvents() ? erasedAtNr() : lastSequenceNr;
     }
 
     @Override
@@ -98,12 +103,27 @@ final class EventStorage implements EntityStorage {
 
     @Override
     public boolean isErased() {
-        return lastSequenceNr > 0 && lastSequenceNr == erasedAtNr();
+        return erasure == null ? lastSequenceNr > 0 && lastSequenceNr == erasedAtNr() : !erasure.isRevived();
+    }
+
+    @Override
+    public boolean hasTombstone() {
+        return erasure != null && erasure.hasTombstone();
+    }
+
+    @Override
+    public boolean hasErasedEvents() {
+        return erasure != null && erasure.isUnfinished();
+    }
+
+    @Override
+    public boolean isPlain() {
+        return erasure == null || erasure.isOver();
     }
 
     @Override
     public long erasedAtNr() {
-        return snapshots.erasedAtNr();
+        return hasErasedEvents() ? EntityGenerations.generationEnd(lastSequenceNr) : snapshots.erasedAtNr();
     }
 
     @Override
@@ -117,6 +137,7 @@ final class EventStorage implements EntityStorage {
 
     @Override
     public void recover(Instance instance) {
+        this.instance = instance;
         EventRecovery started = new EventRecovery(this, instance);
         recovery = started;
         started.start();
@@ -133,10 +154,17 @@ final class EventStorage implements EntityStorage {
             stored.add(new StoredEvent(type.protocol().name(), encoded, context));
         }
         DeliveryRecord changes = deliveryChanges.get();
+        if (erasure != null && !erasure.isOver()) {
+            return erasure.persist(
+                    bytes,
+                    stored.stream().map(StoredEvent.class::cast).toList(),
+                    changes,
+                    Objects.requireNonNull(instance).getOrCreateTracker()::snapshotAfterPendingWrite);
+        }
         if (!changes.isEmpty()) {
             stored.add(new StoredDeliveryState(changes));
         }
-        return new EncodedWrite(bytes, stored, () -> append(stored));
+        return new EncodedWrite(bytes, stored, () -> reportWhenComplete(append(stored)));
     }
 
     /** The result has the form of any other write: its events, and then one entry with all other changes. */
@@ -160,7 +188,7 @@ final class EventStorage implements EntityStorage {
         if (!replies.isEmpty() || !changes.isEmpty()) {
             stored.add(new StoredDeliveryState(new DeliveryRecord(0, replies, changes)));
         }
-        return new EncodedWrite(bytes, stored, () -> append(stored));
+        return new EncodedWrite(bytes, stored, () -> reportWhenComplete(append(stored)));
     }
 
     @Override
@@ -205,32 +233,79 @@ final class EventStorage implements EntityStorage {
         }
     }
 
+    @Override
+    public void erase(DeliveryRecord tombstone, boolean keepsEvents) {
+        isErasing = true;
+        if (keepsEvents) {
+            reportWhenComplete(getOrCreateErasure().begin(tombstone));
+        } else if (tombstone.isEmpty() && isPlain()) {
+            reportWhenComplete(deleteGeneration());
+        } else {
+            reportWhenComplete(getOrCreateErasure().eraseAtOnce(tombstone));
+        }
+    }
+
+    @Override
+    public EncodedWrite updateTombstone(DeliveryRecord tombstone) {
+        return Objects.requireNonNull(erasure).updateTombstone(tombstone);
+    }
+
+    @Override
+    public EncodedWrite finishErasure(DeliveryRecord remains) {
+        return Objects.requireNonNull(erasure).finish(remains);
+    }
+
     /**
      * Deletes the events first, because the journal does that atomically and only for the owner. From then on the
      * entity counts as erased, and any snapshot left behind belongs to an earlier generation. Unless the store
      * removes the snapshots itself, they are deleted next, and no save may be in flight that could land afterward.
      */
-    @Override
-    public void erase() {
-        isErasing = true;
+    CompletableFuture<?> deleteGeneration() {
         long endNr = EntityGenerations.generationEnd(lastSequenceNr);
         if (store.store().erasesSnapshots()) {
-            reportWhenComplete(session().deleteTo(endNr));
-            return;
+            return session().deleteTo(endNr);
         }
-        Consumer<Throwable> onFailure = cause -> report(StoreResult.FAILED, cause);
-        whenComplete(
-                session().whenSavesEnded(),
-                saved -> whenComplete(
-                        session().deleteTo(endNr),
-                        deleted -> reportWhenComplete(snapshots.deleteAllUpTo(endNr)),
-                        onFailure),
-                onFailure);
+        return session()
+                .whenSavesEnded()
+                .thenComposeAsync(saved -> session().deleteTo(endNr), this::runLater)
+                .thenComposeAsync(deleted -> snapshots.deleteAllUpTo(endNr), this::runLater);
+    }
+
+    /** Continues after {@link #deleteGeneration}. */
+    void startGeneration() {
+        startGenerationAt(EntityGenerations.generationEnd(lastSequenceNr));
+    }
+
+    void startGenerationAt(long endNr) {
+        lastSequenceNr = endNr;
+        snapshots.startGeneration(endNr);
+    }
+
+    JournalErasure getOrCreateErasure() {
+        if (erasure == null) {
+            erasure = new JournalErasure(this);
+        }
+        return erasure;
+    }
+
+    /** Returns to the state of an entity without a tombstone. */
+    void closeErasure() {
+        if (erasure != null) {
+            erasure.close();
+            erasure = null;
+        }
+    }
+
+    EncodedWrite toWrite(int bytes, List<Envelope> journalEntries, Supplier<CompletableFuture<?>> write) {
+        return new EncodedWrite(bytes, journalEntries, () -> reportWhenComplete(write.get()));
     }
 
     @Override
     public void close() {
         endRecovery();
+        if (erasure != null) {
+            erasure.close();
+        }
         if (session != null) {
             session.close();
         }
@@ -261,8 +336,12 @@ final class EventStorage implements EntityStorage {
         if (session != null) {
             session.close();
         }
-        session = store.openJournal(TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId()));
+        session = store.openJournal(persistenceId());
         return session;
+    }
+
+    String persistenceId() {
+        return TypeStorage.persistenceIdOf(type.protocol().name(), entity.entityId());
     }
 
     boolean isErasing() {
@@ -291,12 +370,13 @@ final class EventStorage implements EntityStorage {
 
     /** Handles the outcome of an operation as part of the activation, unless this storage is closed by then. */
     @SuppressWarnings("FutureReturnValueIgnored") // The continuation carries the outcome.
-    <T> void whenComplete(CompletableFuture<T> operation, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
+    <T extends @Nullable Object> void whenComplete(
+            CompletableFuture<T> operation, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
         operation.whenComplete((result, failure) ->
                 runLater(failure == null ? () -> onSuccess.accept(result) : () -> onFailure.accept(unwrap(failure))));
     }
 
-    private void append(List<Envelope> entries) {
+    CompletableFuture<?> append(List<Envelope> entries) {
         long firstNr = lastSequenceNr + 1;
         for (Envelope entry : entries) {
             lastSequenceNr++;
@@ -304,13 +384,13 @@ final class EventStorage implements EntityStorage {
                 snapshots.count(lastSequenceNr, entry);
             }
         }
-        reportWhenComplete(type.rollout()
+        return type.rollout()
                 .narrowerReaders()
                 .startWrite(
                         () -> entries.stream()
-                                .filter(StoredEvent.class::isInstance)
-                                .map(entry -> ((StoredEvent) entry).event()),
-                        () -> session().append(firstNr, entries)));
+                                .flatMap(entry -> ErasureEntries.eventsIn(entry).stream())
+                                .map(StoredEvent::event),
+                        () -> session().append(firstNr, entries));
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The report carries the outcome.

@@ -52,7 +52,7 @@ public final class PatchedState {
     }
 
     /**
-     * Reads the committed state of a durable entity without taking a fence. Starts over if the owner has replaced
+     * Reads the committed state of a durable entity without taking a fence. A tombstone counts as none. Starts over if the owner has replaced
      * patches with a checkpoint in the meantime.
      *
      * @param records reads the entity's record from the durable state store
@@ -61,7 +61,7 @@ public final class PatchedState {
      */
     public static Optional<Object> read(Supplier<Optional<Object>> records, StateRebuilder.EventSource patches) {
         for (int attempt = 1; ; attempt++) {
-            Optional<Object> found = records.get();
+            Optional<Object> found = records.get().filter(value -> !(value instanceof StoredTombstone));
             if (!(found.orElse(null) instanceof StoredState record)) {
                 return found;
             }

@@ -124,7 +124,8 @@ final class SnapshotWriter {
 
     /** Saves the instance's state under a sequence number if {@link SnapshotInterval#isSnapshotDue} says so. */
     void saveIfDue(EntityStorage.Instance instance, long sequenceNr, int everyEvents, int deliveryStateSize) {
-        if (!sinceSnapshot.isSnapshotDue(everyEvents, deliveryStateSize) || mustKeepSnapshot()) {
+        // A snapshot would hide an unfinished erasure from the recovery, or would outlast a tombstone.
+        if (!sinceSnapshot.isSnapshotDue(everyEvents, deliveryStateSize) || !storage.isPlain() || mustKeepSnapshot()) {
             return;
         }
         sinceSnapshot.reset();

@@ -165,6 +165,9 @@ public final class StateRebuilder {
             }
             hasEvents |= replay.apply(entry, stored.sequenceNr());
             isEmpty = false;
+            if (ErasureEntries.isErasure(entry)) {
+                startOver();
+            }
         } catch (Exception thrown) { // Kotlin code throws checked exceptions undeclared
             failure = "event " + stored.sequenceNr() + " cannot be applied: " + thrown;
         }
@@ -176,10 +179,7 @@ public final class StateRebuilder {
             return;
         }
         if (gap == StateReplay.Gap.ERASURE) {
-            behavior.restoreState(behaviorFactory.get().state()); // apply may have changed the first one in place.
-            isEmpty = true;
-            hasEvents = false;
-            snapshotNr = 0;
+            startOver();
         } else {
             hasMissingEvents = true;
             if (gap == StateReplay.Gap.IN_UNUSABLE_SNAPSHOT && plan.unreadField() != null) {
@@ -191,6 +191,13 @@ public final class StateRebuilder {
             }
         }
         replay.skipTo(sequenceNr);
+    }
+
+    private void startOver() {
+        behavior.restoreState(behaviorFactory.get().state()); // apply may have changed the first one in place.
+        isEmpty = true;
+        hasEvents = false;
+        snapshotNr = 0;
     }
 
     private static List<Candidate> loadSnapshotCandidates(

@@ -3,6 +3,7 @@ package dev.muster.entities.storage;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.storage.RecoveryPlan.Candidate;
 import dev.muster.entityapi.protocol.Envelope;
+import java.util.List;
 
 /**
  * Computes the state of an event-sourced entity from a snapshot and the journal entries that follow it. An activation
@@ -61,14 +62,18 @@ final class StateReplay {
     }
 
     /**
-     * Applies an entry, and returns whether it is an event. Throws whatever {@link TypeStorage#readEvent}, an upcast or
+     * Applies an entry, and returns whether it has an event. Throws whatever {@link TypeStorage#readEvent}, an upcast or
      * {@code apply} throws.
      */
     boolean apply(Envelope entry, long sequenceNr) {
         if (entry instanceof StoredEvent) {
             behavior.replayEvent(type.readEvent(behavior.id(), entry));
         }
+        List<StoredEvent> withheld = entry instanceof StoredEvent ? List.of() : ErasureEntries.eventsIn(entry);
+        for (int index = 0; index < withheld.size(); index++) {
+            behavior.replayEvent(type.readEvent(behavior.id(), withheld.get(index)));
+        }
         replayedTo = sequenceNr;
-        return entry instanceof StoredEvent;
+        return entry instanceof StoredEvent || !withheld.isEmpty();
     }
 }

@@ -7,10 +7,10 @@ import dev.muster.entities.lifecycle.StoreResult;
 import dev.muster.entities.storage.StoredPatch.FollowUp;
 import dev.muster.entities.storage.StoredState.Checkpoint;
 import dev.muster.entityapi.codec.EncodedValue;
+import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.membership.store.AcquiredState;
 import dev.muster.membership.store.StateFence;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -34,6 +34,7 @@ final class StateStorage implements EntityStorage {
     private final String persistenceId;
     private long revision;
     private boolean isErased;
+    private boolean hasTombstone;
     private volatile StateFence fence = StateFence.NONE;
 
     private @Nullable UnreadableData unreadableData;
@@ -112,6 +113,11 @@ final class StateStorage implements EntityStorage {
     }
 
     @Override
+    public boolean hasTombstone() {
+        return hasTombstone;
+    }
+
+    @Override
     public @Nullable UnreadableData unreadableData() {
         return unreadableData;
     }
@@ -147,7 +153,9 @@ final class StateStorage implements EntityStorage {
 
     @Override
     public void onWriteAccepted() {
-        backUp(Objects.requireNonNull(prepared));
+        if (prepared != null) { // A tombstone has no state.
+            backUp(prepared);
+        }
         prepared = null;
     }
 
@@ -165,13 +173,24 @@ final class StateStorage implements EntityStorage {
      * A patch log is ended first, so that no patch outlives the record.
      */
     @Override
-    public void erase() {
+    public void erase(DeliveryRecord tombstone, boolean keepsEvents) {
         formerVersion = null;
         PatchLog log = activeLog();
         reportWhenComplete(
                 log == null
-                        ? writeRecord(null)
-                        : log.end().thenComposeAsync(ended -> writeRecord(null), this::runLater));
+                        ? writeTombstone(tombstone)
+                        : log.end().thenComposeAsync(ended -> writeTombstone(tombstone), this::runLater));
+    }
+
+    @Override
+    public EncodedWrite updateTombstone(DeliveryRecord tombstone) {
+        prepared = null;
+        return new EncodedWrite(0, () -> reportWhenComplete(writeTombstone(tombstone)));
+    }
+
+    private CompletableFuture<?> writeTombstone(DeliveryRecord tombstone) {
+        hasTombstone = !tombstone.isEmpty();
+        return writeRecord(hasTombstone ? new StoredTombstone(tombstone) : null);
     }
 
     @Override
@@ -196,6 +215,8 @@ final class StateStorage implements EntityStorage {
     private CompletableFuture<?> write(Object state, StoredState stored) {
         Object previous = lastState;
         lastState = state;
+        isErased = false;
+        hasTombstone = false;
         PatchLog log = activeLog();
         boolean usesLog = PatchPolicy.usesLog(previous, state, stored.deliveryState(), log != null);
         if (log == null) {
@@ -208,7 +229,7 @@ final class StateStorage implements EntityStorage {
     }
 
     /** Replaces the record, or deletes it if {@code stored} is null. */
-    private CompletableFuture<?> writeRecord(@Nullable StoredState stored) {
+    private CompletableFuture<?> writeRecord(@Nullable Envelope stored) {
         long written = ++revision;
         return system.pace(
                 () -> platform.orTimeout(
@@ -250,14 +271,19 @@ final class StateStorage implements EntityStorage {
     }
 
     private void restore(Instance instance, AcquiredState stored) {
-        stored.value().ifPresentOrElse(value -> restore(instance, value), () -> {
-            isErased = revision > 0;
-            if (isErased) {
-                instance.getOrCreateTracker()
-                        .startNewGeneration(instance.behavior().now());
-                instance.getOrCreateTracker().endPipeEpoch();
-            }
-        });
+        Object value = stored.value().orElse(null);
+        if (value instanceof StoredTombstone tombstone) {
+            hasTombstone = true;
+            instance.restoreDeliveryState(tombstone.remains());
+        } else if (value != null) {
+            restore(instance, value);
+            return;
+        }
+        isErased = revision > 0;
+        if (isErased) {
+            instance.getOrCreateTracker().startNewGeneration(instance.behavior().now());
+            instance.getOrCreateTracker().endPipeEpoch();
+        }
     }
 
     private void restore(Instance instance, Object value) {

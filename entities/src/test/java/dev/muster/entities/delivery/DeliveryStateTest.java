@@ -8,6 +8,7 @@ import dev.muster.entities.delivery.DeliveryEntry.MessageSettled;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
 import dev.muster.entityapi.codec.Cbor;
@@ -170,24 +171,38 @@ class DeliveryStateTest {
         DeliveryState deliveryState = new DeliveryState(ReplyRetention.DEFAULT, 1);
         deliveryState.apply(new DeliveryRecord(0, List.of(), List.of(handled("old"))));
         Inbox inbox = Objects.requireNonNull(deliveryState.inbox());
-        assertThat(inbox.takeSendersToQuery()).isEmpty();
+        assertThat(inbox.takeSendersToQuery(false)).isEmpty();
 
         deliveryState.expireReplies(1 + HOUR.toMillis());
 
-        assertThat(inbox.takeSendersToQuery()).containsExactly(handled("old"));
+        assertThat(inbox.takeSendersToQuery(false)).containsExactly(handled("old"));
     }
 
     @Test
-    void a_sender_that_an_erasure_ignores_is_still_recognized() {
-        DeliveryState deliveryState = new DeliveryState(ReplyRetention.DEFAULT, 1);
-        HandledMessage handled = handled("unhosted");
-        deliveryState.apply(new DeliveryRecord(0, List.of(), List.of(handled)));
+    void a_tombstone_recognizes_a_handled_message_and_queries_its_sender() {
+        DeliveryState erased = new DeliveryState(ReplyRetention.DEFAULT, 1);
+        HandledMessage handled = handled("sender");
+        erased.apply(new DeliveryRecord(0, List.of(), List.of(handled)));
 
-        Objects.requireNonNull(deliveryState.inbox()).ignoreForErasure(handled.origin());
+        DeliveryState tombstone = new DeliveryState(ReplyRetention.DEFAULT, 2);
+        tombstone.apply(erased.toTombstone());
 
-        assertThat(deliveryState.checkErasureBlocker()).isNull();
-        assertThat(deliveryState.findReplyIfDuplicate(new OutboxMessageKey(handled.origin(), handled.number(), 0)))
+        assertThat(tombstone.findReplyIfDuplicate(new OutboxMessageKey(handled.origin(), handled.number(), 0)))
                 .isEqualTo(handled.answer());
+        assertThat(Objects.requireNonNull(tombstone.inbox()).takeSendersToQuery(true))
+                .containsExactly(handled);
+    }
+
+    @Test
+    void a_tombstone_ends_a_message_whose_reply_was_deferred() {
+        OutboxMessageKey key = new OutboxMessageKey(handled("sender").origin(), 7, 0);
+        DeliveryState erased = new DeliveryState(ReplyRetention.DEFAULT, 1);
+        erased.apply(new DeliveryRecord(0, List.of(), List.of(HandledMessage.deferred(key))));
+
+        DeliveryState tombstone = new DeliveryState(ReplyRetention.DEFAULT, 2);
+        tombstone.apply(erased.toTombstone());
+
+        assertThat(tombstone.findReplyIfDuplicate(key)).isEqualTo(FailureCodec.lostToErasure());
     }
 
     private static HandledMessage handled(String sender) {
@@ -206,7 +221,7 @@ class DeliveryStateTest {
             if (write >= 40) {
                 queriesByWrite.get(write - 40).forEach(asked -> inbox.onSettlementQueryResult(asked, true));
             }
-            queriesByWrite.add(inbox.takeSendersToQuery());
+            queriesByWrite.add(inbox.takeSendersToQuery(false));
 
             assertThat(inbox.senderCount()).isLessThan(150);
         }
@@ -221,7 +236,7 @@ class DeliveryStateTest {
         Inbox inbox = Objects.requireNonNull(deliveryState.inbox());
 
         for (int round = 0; round < 100; round++) {
-            inbox.takeSendersToQuery()
+            inbox.takeSendersToQuery(false)
                     .forEach(asked -> inbox.onSettlementQueryResult(
                             asked, asked.origin().sender().id().length() > 2));
         }

@@ -75,13 +75,11 @@ class NewerRecordsTest {
     }
 
     @Test
-    void the_erasure_of_a_process_removes_its_extensions() {
+    void an_erasure_removes_the_extensions() {
         DeliveryState state = new DeliveryState(ReplyRetention.DEFAULT, 1);
         state.apply(DeliveryRecord.EMPTY.withExtensions(OPTIONAL));
 
-        state.apply(recordOf(new Reminder(DeliveryState.TOMBSTONE_REMINDER, 1, RING, "")));
-
-        assertThat(state.toFullRecord().extensions()).isEqualTo(Extensions.NONE);
+        assertThat(state.toTombstone()).isEqualTo(DeliveryRecord.EMPTY);
     }
 
     @Test

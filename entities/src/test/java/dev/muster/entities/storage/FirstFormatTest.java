@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.muster.entities.delivery.ArchiveHead;
 import dev.muster.entities.delivery.DeliveryEntry.Generation;
 import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
-import dev.muster.entities.delivery.DeliveryEntry.MessageErases;
+import dev.muster.entities.delivery.DeliveryEntry.LegacyErasure;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.PipeEpoch;
 import dev.muster.entities.delivery.DeliveryEntry.ProcessContext;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
 import dev.muster.entities.delivery.DeliveryEntry.ReminderRemoved;
 import dev.muster.entities.delivery.DeliveryEntry.RepliesArchived;
-import dev.muster.entities.delivery.DeliveryEntry.WaitingRequest;
 import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.entities.delivery.DeliveryRecordCodec;
 import dev.muster.entities.delivery.FirstRecordFormat;
@@ -81,8 +80,8 @@ class FirstFormatTest {
                                 .withTraceContext("00-a-b-01")
                                 .withContext(ANN),
                         new Reminder("ring", 1, RING, "Z 0 0 * * *").withContext(ANN),
-                        new MessageErases(12),
-                        new WaitingRequest(1, -1, Long.MAX_VALUE, true, "a".repeat(1001)),
+                        new LegacyErasure(true, 12, 0),
+                        new LegacyErasure(false, 1, -1),
                         new HandledMessage(
                                 new OutboxMessageKey.Origin(new EntityName("Purse", "a"), -7),
                                 3,
@@ -92,7 +91,8 @@ class FirstFormatTest {
                         new ProcessContext(ANN),
                         new PipeEpoch(9),
                         new RepliesArchived(1, ArchiveHead.inFirstFormat(new UUID(2, -3), 4, 5), "a key", 6));
-        assertThat(storeAgain(new StoredState(RING, read)).deliveryState()).isEqualTo(read);
+        assertThat(storeAgain(new StoredState(RING, read)).deliveryState().entries())
+                .containsExactlyInAnyOrderElementsOf(read.entries());
     }
 
     @Test

@@ -14,15 +14,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the entities of one type from deleting events that a release has kept a consumer from reading, and lists the
- * erasures that wait for that reason on this node (ADR 95). Thread safe.
+ * erasures whose events stay for that reason on this node (ADR 95). Thread safe.
  */
 public final class DeletionHold {
-    /** An erasure that has not been tried for this long was given up by its caller, or has moved to another node. */
+    /** An erasure whose deletion has not been tried for this long has moved to another node. */
     private static final Duration EXPIRY = Duration.ofSeconds(90);
 
     private static final int MAX_LISTED = 10_000;
     private static final CompletableFuture<Optional<String>> ALLOWED =
             CompletableFuture.completedFuture(Optional.empty());
+
+    private static final CompletableFuture<Boolean> NOT_HELD = CompletableFuture.completedFuture(false);
 
     private volatile @Nullable Readers readers;
 
@@ -57,25 +59,30 @@ public final class DeletionHold {
     }
 
     /** Returns the reason to wait after a check has failed. */
-    public static Optional<String> reasonOf(Throwable failure) {
+    private static Optional<String> reasonOf(Throwable failure) {
         return Optional.of("its consumers could not be checked: " + failure);
     }
 
     /**
-     * Is like {@link #checkDeletion} for all events, but fails if the consumers cannot be checked. It lists an erasure that
-     * has to wait, and allows a forced one.
+     * Is like {@link #checkDeletion} for all events of an erased entity. It lists the erasure for as long as they have to
+     * stay, and lets those of a forced one go. Never fails.
      */
-    public CompletableFuture<Optional<String>> checkErasure(String entityId) {
+    public CompletableFuture<Boolean> holdsErasedEvents(String entityId) {
         Readers current = readers;
         if (current == null || isForced(entityId)) {
-            return ALLOWED;
+            return NOT_HELD;
         }
-        return ask(current, entityId, Long.MAX_VALUE)
-                .whenComplete((reason, failure) -> (failure == null ? reason : reasonOf(failure))
-                        .ifPresent(text -> recordAttempt(entityId, text, current.instant())));
+        return checkDeletion(entityId, Long.MAX_VALUE).thenApply(reason -> {
+            reason.ifPresent(text -> recordAttempt(entityId, text, current.instant()));
+            return reason.isPresent();
+        });
     }
 
-    public void onErasureStarted(String entityId) {
+    public CompletableFuture<Optional<String>> checkErasure(String entityId) {
+        return checkDeletion(entityId, Long.MAX_VALUE);
+    }
+
+    public void onEventsDeleted(String entityId) {
         if (readers != null) {
             synchronized (this) {
                 waiting.remove(entityId);

@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Data of an entity that is stored as the removal of a reminder with a special name, which a release without extensions
- * ignores. {@link Erasing}, {@link Waiting} and {@link SentAsks} have no other form, and are the only
- * ones that are still written.
+ * ignores. None of them is written anymore.
  */
 public sealed interface ReminderMark {
     /** Returns the mark that a name stands for, or null if it is the name of an ordinary reminder. */
@@ -63,11 +62,7 @@ public sealed interface ReminderMark {
     }
 
     /** The outbox message with this number is about to erase its receiver. */
-    record Erasing(long number) implements ReminderMark {
-        public String name() {
-            return "muster-erasing " + number;
-        }
-    }
+    record Erasing(long number) implements ReminderMark {}
 
     /** An instance has restarted the pipes of a call site. This has no meaning anymore, so readers skip it. */
     record PipeRestart(long site, long mark) implements ReminderMark {}
@@ -84,21 +79,10 @@ public sealed interface ReminderMark {
                     Long.parseUnsignedLong(parts.group(3), 16),
                     Boolean.parseBoolean(parts.group(4)));
         }
-
-        public String name() {
-            return "muster-waiting %x %x %x %b".formatted(number, id, expiresAtMillis, isOvertaken);
-        }
     }
 
-    /** A part of the asks that the handler of the next {@link Waiting} request has sent. */
-    record SentAsks(String part) implements ReminderMark {
-        /** The name of a reminder has at most 1024 bytes. */
-        public static final int MAX_PART_LENGTH = 1000;
-
-        public String name() {
-            return "muster-asks " + part;
-        }
-    }
+    /** A part of the asks that the handler of the next {@link Waiting} request has sent. Readers skip it. */
+    record SentAsks(String part) implements ReminderMark {}
 
     /** The epoch that a pipe's result must have. */
     record PipeEpoch(long number) implements ReminderMark {}

@@ -9,6 +9,7 @@ import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.reading.StoreReader.ScannedRow;
 import dev.muster.persistence.reading.StoreReader.ScannedRows;
+import dev.muster.persistence.store.BookkeepingEntries;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +60,7 @@ final class CassandraIdScan {
     private CompletableFuture<AsyncResultSet> readRows(Optional<String> after, int limit) {
         String token = source == IdSource.STATES ? "token(persistence_id)" : "token(persistence_id, ${partition})";
         String select = source == IdSource.STATES
-                ? "SELECT " + token + ", persistence_id, serializer_id FROM ${keyspace}.state"
+                ? "SELECT " + token + ", persistence_id, serializer_id, serializer_manifest FROM ${keyspace}.state"
                 : "SELECT DISTINCT " + token + ", persistence_id, ${partition} AS partition_nr, ${head}"
                         + " FROM ${keyspace}.event";
         return TokenScan.read(session, select, token, after, limit);
@@ -98,7 +99,8 @@ final class CassandraIdScan {
         if (!persistenceId.startsWith(prefix)) {
             return completedFuture(false);
         } else if (source == IdSource.STATES) {
-            return completedFuture(!row.isNull("serializer_id"));
+            return completedFuture(!BookkeepingEntries.isErasedState(
+                    row.get("serializer_id", Integer.class), row.getString("serializer_manifest")));
         }
         long highest = Math.max(
                 row.getLong("highest"), CassandraEventTable.parseHead(row).releasedAt());

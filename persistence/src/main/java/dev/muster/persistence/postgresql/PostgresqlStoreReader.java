@@ -26,7 +26,8 @@ final class PostgresqlStoreReader extends StoreReader {
     private static final String ID_RANGE =
             " WHERE id > (SELECT ?::bytea) ORDER BY id LIMIT ?) scanned WHERE id < ? ORDER BY id";
 
-    private static final String SCAN_STATES = "SELECT * FROM (SELECT id, body IS NULL FROM muster.state" + ID_RANGE;
+    private static final String SCAN_STATES = "SELECT * FROM (SELECT id, body IS NULL, substring(body FOR "
+            + RowFormat.STATE_HEADER_BYTES + ") FROM muster.state" + ID_RANGE;
     private static final String SCAN_JOURNALS =
             "SELECT * FROM (SELECT id, deleted_to >= last_nr, last_nr FROM muster.entity" + ID_RANGE;
 
@@ -58,7 +59,7 @@ final class PostgresqlStoreReader extends StoreReader {
                     String id = new String(row.getBytes(1), StandardCharsets.UTF_8).substring(prefix.length());
                     boolean isDeleted = row.getBoolean(2);
                     boolean isListed = source == IdSource.STATES
-                            ? !isDeleted
+                            ? !isDeleted && !RowFormat.isTombstone(row.getBytes(3))
                             : JournalGenerations.hasStoredData(row.getLong(3), isDeleted);
                     return new ScannedRow(id, isListed ? id : null);
                 })));

@@ -35,6 +35,9 @@ public final class RowFormat {
     /** Stands for null in an array argument. */
     static final byte[] EMPTY = {};
 
+    /** The start of a state's body, up to the end of a manifest of one character. */
+    static final int STATE_HEADER_BYTES = 1 + 2 * Integer.BYTES + Short.BYTES + 1;
+
     private static final int FORMAT = 1;
 
     /** An event as it is stored. */
@@ -127,6 +130,15 @@ public final class RowFormat {
             return values;
         } catch (IOException malformed) {
             throw new DamagedDataException("A stored snapshot or state is damaged", malformed);
+        }
+    }
+
+    /** Returns whether the {@linkplain #STATE_HEADER_BYTES start} of a state's body is that of a tombstone. */
+    static boolean isTombstone(byte[] header) {
+        try (DataInputStream in = open(header)) {
+            return in.readInt() >= 0 && BookkeepingEntries.isErasedState(in.readInt(), in.readUTF());
+        } catch (IOException longerManifestOrDamaged) {
+            return false;
         }
     }
 

@@ -6,6 +6,7 @@ import dev.muster.persistence.plugin.SliceStripe;
 import dev.muster.persistence.reading.ConsumerLog.Selection;
 import dev.muster.persistence.reading.JournalGenerations;
 import dev.muster.persistence.reading.StoreReader;
+import dev.muster.persistence.store.BookkeepingEntries;
 import dev.muster.persistence.store.SerializedValue;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -29,7 +30,8 @@ public final class SqliteStoreReader extends StoreReader {
 
     private static final String ID_RANGE =
             " WHERE persistence_id > ? AND persistence_id < ? ORDER BY persistence_id LIMIT ?";
-    private static final String SCAN_STATES = "SELECT persistence_id, typeof(payload) = 'null' FROM state" + ID_RANGE;
+    private static final String SCAN_STATES =
+            "SELECT persistence_id, typeof(payload) = 'null', serializer_id, serializer_manifest FROM state" + ID_RANGE;
     private static final String SCAN_JOURNALS = "SELECT persistence_id,"
             + " (SELECT typeof(payload) = 'null' FROM event WHERE ordinal = last_ordinal), last_sequence_nr FROM entity"
             + ID_RANGE;
@@ -69,7 +71,7 @@ public final class SqliteStoreReader extends StoreReader {
                     String id = rows.getString(1).substring(prefix.length());
                     boolean isDeleted = rows.getBoolean(2);
                     boolean isListed = source == IdSource.STATES
-                            ? !isDeleted
+                            ? !isDeleted && !BookkeepingEntries.isErasedState(rows.getInt(3), rows.getString(4))
                             : JournalGenerations.hasStoredData(rows.getLong(3), isDeleted);
                     scanned.add(new ScannedRow(id, isListed ? id : null));
                 }

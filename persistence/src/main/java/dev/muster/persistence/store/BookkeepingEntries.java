@@ -23,17 +23,26 @@ public final class BookkeepingEntries {
      */
     private static final Set<String> ENTITY_MANIFESTS = Set.of(EVENT_MANIFEST, "K", "M");
 
+    /** The manifest of the record that an erased durable entity leaves for a while. */
+    private static final String TOMBSTONE_MANIFEST = "X";
+
     private BookkeepingEntries() {}
 
     /**
      * Returns whether the events of a persistence id can be read by entity type. Those of Muster's wake-up schedules,
-     * patch logs and lists of remembered entities never are, so a store need not index them.
+     * patch logs, tombstones and lists of remembered entities never are, so a store need not index them.
      */
     public static boolean isReadByType(String persistenceId) {
         return persistenceId.indexOf('|') > 0
                 && !persistenceId.startsWith("$agenda|")
                 && !persistenceId.startsWith("$patches|")
+                && !persistenceId.startsWith("$tombstone|")
                 && !persistenceId.startsWith("$roster|");
+    }
+
+    /** Returns whether a durable state with this serializer is absent, or only the tombstone of an erased entity. */
+    public static boolean isErasedState(@Nullable Integer serializerId, @Nullable String manifest) {
+        return serializerId == null || (serializerId == SERIALIZER_ID && TOMBSTONE_MANIFEST.equals(manifest));
     }
 
     public static boolean isBookkeeping(SerializedValue payload) {

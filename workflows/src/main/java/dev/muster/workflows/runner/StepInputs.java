@@ -461,7 +461,7 @@ public final class StepInputs<P> implements WorkflowRuntime.Inputs {
             }
             return new Effect.Done();
         }
-        if (code.equals(FailureCodec.RECEIVER_ERASED) || code.equals(FailureCodec.REPLY_LOST)) {
+        if (code.equals(FailureCodec.REPLY_LOST)) {
             run.saga().onReplyLost(run.progress().turn(), reason);
             return transition.toWrite().thenDone();
         }

@@ -6,7 +6,6 @@ import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.behavior.TaggedReplyHandler;
 import dev.muster.entities.delivery.DeliveryEntry;
-import dev.muster.entities.delivery.DeliveryState;
 import dev.muster.entities.foundation.threads.Drainable;
 import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.entityapi.spi.RepairPreview;
@@ -168,6 +167,7 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
             return true;
         }
         WorkflowState<P> state = context().storedState();
+        // The releases up to bd94942b2 have stored an erased workflow as a state with only this time.
         if (state.plan() == null && state.keyedRunMillis() != 0 && firstTriedMillis <= state.keyedRunMillis()) {
             return false;
         }
@@ -334,31 +334,11 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         WorkflowState<P> state = context().storedState();
         boolean isStored = state != initialState || context().signals().contains(WorkflowReminders.ERASURE_REMINDER);
         if (WorkflowReminders.isErasable(state) || (isStored && state.plan() == null)) {
-            return mayGetRetriedRun(state)
-                    ? leaveTombstone(state)
-                    : host.prepareErase().thenDone();
+            return host.prepareErase().thenDone();
         }
         return new Effect.Reject<>(WorkflowMarker.withStatus(
                 context().name() + (status().isOver() ? " may still be undone by its parent" : " has not finished yet"),
                 status()));
-    }
-
-    private boolean mayGetRetriedRun(WorkflowState<P> state) {
-        long lastMillis = Math.max(
-                state.keyedRunMillis(),
-                state.isKeptForRetries() ? state.progress().sinceMillis() : 0);
-        return state.keyedRunMillis() != 0
-                && context().nowMillis() - lastMillis < WorkflowReminders.MIN_RETENTION_FOR_RETRIES.toMillis();
-    }
-
-    /** Erases everything but the time by which {@link #admitKeyedRequest} recognizes a retry. */
-    private Effect<Void> leaveTombstone(WorkflowState<P> state) {
-        return host.prepareSave(state.toTombstone())
-                .remind(
-                        DeliveryState.TOMBSTONE_REMINDER,
-                        WorkflowReminders.MIN_RETENTION_FOR_RETRIES,
-                        host.createWakeupRequest(EXPIRY_TURN))
-                .thenDone();
     }
 
     @Override

@@ -1,7 +1,6 @@
 package dev.muster.workflows.runner;
 
 import com.fasterxml.jackson.databind.JavaType;
-import dev.muster.entities.delivery.DeliveryState;
 import dev.muster.entityapi.client.PlanTypes;
 import dev.muster.entityapi.codec.WireCodec;
 import dev.muster.entityapi.protocol.ProcessType;
@@ -18,6 +17,9 @@ public final class WorkflowType implements ProcessType {
     /** The built-in requests that contain the plan only as the state or the start request does. */
     public static final Set<String> PLAN_COPIES =
             Set.of("Workflow.AwaitResult", "Workflow.StartChild", WorkflowType.RUN_REQUEST);
+
+    /** The reminder with which the releases up to bd94942b2 remove the rest of an erased workflow. */
+    private static final String LEGACY_TOMBSTONE_REMINDER = "muster: process tombstone";
 
     /** Begins the name of each reminder that a workflow sets for its own use. */
     static final String REMINDER_PREFIX = "workflow: ";
@@ -92,7 +94,8 @@ public final class WorkflowType implements ProcessType {
 
     @Override
     public boolean isExpiry(String reminderName) {
-        return reminderName.equals(WorkflowReminders.ERASURE_REMINDER);
+        return reminderName.equals(WorkflowReminders.ERASURE_REMINDER)
+                || reminderName.equals(LEGACY_TOMBSTONE_REMINDER);
     }
 
     @Override
@@ -109,7 +112,7 @@ public final class WorkflowType implements ProcessType {
 
     @Override
     public boolean ownsReminder(String name) {
-        return name.startsWith(REMINDER_PREFIX) || name.equals(DeliveryState.TOMBSTONE_REMINDER);
+        return name.startsWith(REMINDER_PREFIX) || name.equals(LEGACY_TOMBSTONE_REMINDER);
     }
 
     @Override

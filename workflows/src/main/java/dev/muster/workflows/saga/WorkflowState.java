@@ -196,12 +196,6 @@ public record WorkflowState<P>(
                 inherited);
     }
 
-    /** Returns what remains of an erased workflow while a {@code run} with an idempotency key may still be retried. */
-    public WorkflowState<P> toTombstone() {
-        return new WorkflowState<>(
-                null, null, 0, SagaProgress.NOT_STARTED, null, null, null, null, false, keyedRunMillis, null);
-    }
-
     /** Returns a copy that records a {@code run}, whose first-attempt time is 0 if it has no idempotency key. */
     public WorkflowState<P> keptForRetries(long firstTriedMillis) {
         return new WorkflowState<>(

@@ -49,8 +49,8 @@ final class DeliverySimulation {
         LIVES_ON,
         /** A recreated entity has no record that an earlier generation used its id. */
         FORGETS_LIFE,
-        /** An entity is erased while a message that it has handled can still be redelivered. */
-        ERASES_EARLY
+        /** A tombstone lacks the messages that can still be redelivered. */
+        DROPS_INBOX
     }
 
     private final Random random;
@@ -169,6 +169,7 @@ final class DeliverySimulation {
         private DeliveryState deliveryState;
         private int instance;
         private long clockNanos;
+        private boolean isErased;
 
         Entity(int number) {
             this.number = number;
@@ -185,20 +186,19 @@ final class DeliverySimulation {
                     ClockRange.UNLIMITED);
         }
 
-        /** Erases the entity if that is allowed. Its next generation may run on a node whose clock is behind. */
+        /** Erases the entity. Its next generation may run on a node whose clock is behind. */
         void erase() {
-            if (deliveryState.checkErasureBlocker() == null || (fault == Fault.ERASES_EARLY && isDone())) {
-                instance++;
-                journal = new ArrayList<>();
-                deliveryState = newLedger();
-                if (fault != Fault.FORGETS_LIFE) {
-                    DeliveryRecord before =
-                            new DeliveryRecord(0, List.of(), List.of(new EvictionWatermark(micros(2_000_000_000))));
-                    journal.add(before);
-                    deliveryState.apply(before);
-                }
-                clockNanos = -random.nextInt(2_000_000_000);
+            settle();
+            List<DeliveryEntry> remains =
+                    new ArrayList<>(deliveryState.toTombstone().entries());
+            remains.removeIf(entry -> fault == Fault.DROPS_INBOX && entry instanceof HandledMessage);
+            if (fault != Fault.FORGETS_LIFE) {
+                remains.add(new EvictionWatermark(micros(2_000_000_000)));
             }
+            journal = new ArrayList<>(List.of(new DeliveryRecord(0, List.of(), remains)));
+            restart();
+            isErased = true;
+            clockNanos = -random.nextInt(2_000_000_000);
         }
 
         void restart() {
@@ -217,6 +217,7 @@ final class DeliverySimulation {
         }
 
         private void write(List<DeliveryEntry> wanted) {
+            isErased &= wanted.isEmpty();
             DeliveryRecord part = deliveryState.prepareWrite(wanted, List.of(), micros(clockNanos));
             journal.add(part);
             deliveryState.onWriteStored(part);
@@ -253,7 +254,7 @@ final class DeliverySimulation {
             }
             Inbox inbox = deliveryState.inbox();
             if (inbox != null) {
-                for (HandledMessage handled : inbox.takeSendersToQuery()) {
+                for (HandledMessage handled : inbox.takeSendersToQuery(isErased && !isCalm)) {
                     int asked = instance;
                     network.add(() -> of(handled.origin().sender()).receive(this, asked, handled));
                 }
@@ -303,7 +304,7 @@ final class DeliverySimulation {
             Outbox outbox = deliveryState.outbox();
             OutgoingMessage underWay = outbox == null ? null : outbox.findInFlight(message.number());
             if (outbox != null && underWay != null) {
-                outbox.onSendFailed(underWay, nowNanos, random.nextDouble());
+                outbox.onSendFailed(underWay, nowNanos, random.nextDouble(), false);
             }
         }
 

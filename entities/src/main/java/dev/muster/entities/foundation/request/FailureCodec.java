@@ -13,16 +13,11 @@ import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Translates between typed failures and their form on the wire and in the store: a status, a text, a value and extensions.
- * No other class may interpret these. Only two endings of a text have a meaning: {@code OVERTAKEN} and the probes.
+ * No other class may interpret these. Only one ending of a text has a meaning: {@code OVERTAKEN}.
  *
  * <p>The value of a rejection with a code is the byte {@code CODED}, the length of the code, and the code in ASCII. A stored
  * one may have padding after that. The first byte is {@code CODED_AND_APPLIED} instead if the request has taken effect, as
@@ -37,7 +32,6 @@ public final class FailureCodec {
 
     private static final String REFUSED = "refused by checkRequests(...): ";
     private static final String OVERTAKEN = "; nothing was done, and later requests have gone ahead";
-    private static final Pattern PROBES = Pattern.compile(" \\[waits for ([0-9a-f]{1,16}(?: [0-9a-f]{1,16}){0,31})]$");
 
     private static final Extensions MAY_HAVE_RUN =
             Extensions.of(Extension.required(EncodedReply.MAY_HAVE_RUN, out -> {}));
@@ -59,13 +53,7 @@ public final class FailureCodec {
     /** The reason with which an outbox message is rejected when an operator discards it. */
     public static final String DISCARDED = "discarded by an operator";
 
-    /** The code with which an outbox message is rejected when its receiver has handled it, and was erased before replying. */
-    public static final String RECEIVER_ERASED = "receiver-erased";
-
-    /** The code with which an outbox message is rejected if its erasure would remove the write of a later request. */
-    public static final String ERASURE_OVERTAKEN = "erasure-overtaken";
-
-    /** The code with which an outbox message is rejected if it has started a pipe, and its deferred reply was lost. */
+    /** The code with which an outbox message is rejected if it has been handled, and its reply was lost. */
     public static final String REPLY_LOST = "reply-lost";
 
     private static final String LOST_REPLY_TEXT =
@@ -133,6 +121,13 @@ public final class FailureCodec {
         return new EncodedReply(failure.status(), failure.text(), failure.value(), MAY_HAVE_RUN);
     }
 
+    /** Returns the rejection of an outbox message that has been handled, if an erasure has left it without a reply. */
+    public static EncodedReply lostToErasure() {
+        EncodedReply failure =
+                rejected(REPLY_LOST, "the receiver was erased before its reply arrived; the outcome is unknown");
+        return new EncodedReply(failure.status(), failure.text(), failure.value(), MAY_HAVE_RUN);
+    }
+
     /** Returns whether a stored reply is a {@link #startMark}. */
     public static boolean isStartMark(EncodedReply stored) {
         return stored.extensions().find(EncodedReply.MAY_HAVE_RUN) != null;
@@ -170,12 +165,6 @@ public final class FailureCodec {
     /** Returns whether the description of a message's last failure is that of {@link InboxNotice.Refused}. */
     public static boolean describesRefusal(String description) {
         return description.contains(REFUSED);
-    }
-
-    /** Encodes {@link InboxNotice.ErasureBlocked}, with 1 to 32 probes. */
-    public static EncodedReply erasureBlocked(String text, List<Long> probes) {
-        String marker = probes.stream().map(Long::toHexString).collect(Collectors.joining(" ", " [waits for ", "]"));
-        return EncodedReply.failure(ReplyStatus.OVERLOADED, appendMarker(text, marker));
     }
 
     /** Encodes the failure of a parked request that has to make room for a newer one. */
@@ -226,7 +215,7 @@ public final class FailureCodec {
             case ENTITY_FAILED -> new RequestFailure(FailureReason.ENTITY_FAILED, UNKNOWN, text, null);
             case WRITE_FAILED -> new RequestFailure(FailureReason.WRITE_FAILED, UNKNOWN, text, null);
             case UNSERIALIZABLE -> new RequestFailure(FailureReason.UNSERIALIZABLE, UNKNOWN, text, null);
-            case OVERLOADED -> new RequestFailure(FailureReason.OVERLOADED, unlessParked, text, decodeProbes(text));
+            case OVERLOADED -> new RequestFailure(FailureReason.OVERLOADED, unlessParked, text, null);
             case NOT_OWNER, NOT_YET ->
                 new RequestFailure(
                         status == ReplyStatus.NOT_OWNER && text.endsWith(OVERTAKEN)
@@ -249,15 +238,6 @@ public final class FailureCodec {
             case KEY_FROM_THE_FUTURE -> FailureReason.KEY_FROM_THE_FUTURE;
             default -> FailureReason.REJECTED;
         };
-    }
-
-    private static @Nullable InboxNotice decodeProbes(String text) {
-        Matcher probes = PROBES.matcher(text);
-        return probes.find()
-                ? new InboxNotice.ErasureBlocked(Arrays.stream(probes.group(1).split(" "))
-                        .map(probe -> Long.parseUnsignedLong(probe, 16))
-                        .toList())
-                : null;
     }
 
     private static RequestFailure decodeForgotten(String text, Extensions extensions) {

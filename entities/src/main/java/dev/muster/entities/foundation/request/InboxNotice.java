@@ -1,7 +1,6 @@
 package dev.muster.entities.foundation.request;
 
 import dev.muster.sharding.EntityException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A receiver's answer to an outbox message that is addressed to the sender's outbox, and never to user code. */
@@ -10,13 +9,7 @@ public sealed interface InboxNotice {
     record AlreadyHandled() implements InboxNotice {}
 
     /** The inbox has evicted this sender. The sender returns the token to confirm that the message is still pending. */
-    record Challenge(long token) implements InboxNotice {
-        /**
-         * The token of a message that would erase its receiver. The sender stores that it has got this token before it returns
-         * it. If the receiver then challenges the message with another token, it has been erased by that message.
-         */
-        public static final long ERASURE_TOKEN = Long.MAX_VALUE;
-    }
+    record Challenge(long token) implements InboxNotice {}
 
     /**
      * The receiver's check has refused the message, and nothing is stored. A sender that handles rejections returns the
@@ -24,17 +17,9 @@ public sealed interface InboxNotice {
      */
     record Refused(long token) implements InboxNotice {}
 
-    /** The message would erase the receiver, which must first empty its outbox. The probes detect a deadlock. */
-    record ErasureBlocked(List<Long> probes) implements InboxNotice {}
-
     /** Returns the notice with which an attempt has ended, or null if it has ended in another way. */
     static @Nullable InboxNotice of(@Nullable Throwable failure) {
         return failure instanceof Received received ? received.notice : null;
-    }
-
-    /** Returns the deadlock probes with which an attempt has ended, if any. */
-    static List<Long> probesOf(@Nullable Throwable failure) {
-        return of(failure) instanceof ErasureBlocked blocked ? blocked.probes() : List.of();
     }
 
     /** Ends the attempt that has received a notice. The cause describes the attempt for the log. */

@@ -61,12 +61,6 @@ class FailureCodecTest {
                         OVERLOADED,
                         UNKNOWN,
                         null),
-                arguments(
-                        FailureCodec.erasureBlocked("x", List.of(-1L, 26L)),
-                        frame(5, "x [waits for ffffffffffffffff 1a]"),
-                        OVERLOADED,
-                        NOT_APPLIED,
-                        new InboxNotice.ErasureBlocked(List.of(-1L, 26L))),
                 arguments(plain(ReplyStatus.NOT_OWNER), frame(6, "x"), UNAVAILABLE, NOT_APPLIED, null),
                 arguments(
                         overtaken("x"),
@@ -153,9 +147,6 @@ class FailureCodecTest {
         String text = "x".repeat(5000);
 
         assertThat(FailureCodec.decode(overtaken(text)).reason()).isEqualTo(OVERTAKEN);
-        assertThat(FailureCodec.decode(FailureCodec.erasureBlocked(text, List.of(1L)))
-                        .notice())
-                .isEqualTo(new InboxNotice.ErasureBlocked(List.of(1L)));
     }
 
     private static EncodedReply plain(ReplyStatus status) {

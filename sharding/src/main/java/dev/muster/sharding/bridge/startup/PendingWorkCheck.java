@@ -1,10 +1,10 @@
 package dev.muster.sharding.bridge.startup;
 
 import com.fasterxml.jackson.databind.node.ContainerNode;
-import dev.muster.entities.delivery.DeferredOutboxReply;
 import dev.muster.entities.delivery.DeliveryEntry.HandledMessage;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
+import dev.muster.entities.delivery.LegacyReply;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
@@ -241,7 +241,7 @@ final class PendingWorkCheck {
     }
 
     private Optional<String> checkReminder(EntityName entity, Reminder reminder) {
-        DeferredOutboxReply deferred = DeferredOutboxReply.fromReminder(reminder);
+        LegacyReply deferred = LegacyReply.fromReminder(reminder);
         if (deferred != null) {
             return checkDeferredReplyHandler(entity, deferred);
         }
@@ -255,7 +255,7 @@ final class PendingWorkCheck {
      * The handler of a deferred reply receives both the message and the reply, so both are decoded with the receiver's
      * protocol.
      */
-    private Optional<String> checkDeferredReplyHandler(EntityName sender, DeferredOutboxReply deferred) {
+    private Optional<String> checkDeferredReplyHandler(EntityName sender, LegacyReply deferred) {
         OutgoingMessage message = deferred.message();
         String receiverType = message.to().type();
         String description = sender + " has not yet handled the answer to its message "

@@ -9,6 +9,7 @@ import dev.muster.entities.entity.RememberedEntitiesActor;
 import dev.muster.entities.storage.DeliveryStateReader;
 import dev.muster.entities.storage.PatchedState;
 import dev.muster.entities.storage.StoredState;
+import dev.muster.entities.storage.StoredTombstone;
 import dev.muster.entities.storage.TypeStorage;
 import dev.muster.entityapi.schema.EntitySchema;
 import dev.muster.membership.threads.NodeThreads;
@@ -107,6 +108,9 @@ final class StoreScanner {
     PendingWork readPendingWork(EntitySchema type, String entityId) {
         String persistenceId = TypeStorage.persistenceIdOf(type.typeName(), entityId);
         if (!type.isEventSourced()) {
+            if (readValue(persistenceId).orElse(null) instanceof StoredTombstone tombstone) {
+                return PendingWork.of(List.of(tombstone.remains()));
+            }
             return PendingWork.of(readState(persistenceId).map(StoredState::deliveryState).stream()
                     .toList());
         }
@@ -114,7 +118,7 @@ final class StoreScanner {
                 type.typeName(),
                 entityId,
                 view::readLatestSnapshot,
-                (fromSequenceNr, consumer) -> replay(view, persistenceId, fromSequenceNr, consumer)));
+                journalId -> (fromSequenceNr, consumer) -> replay(view, journalId, fromSequenceNr, consumer)));
         return PendingWork.of(parts);
     }
 

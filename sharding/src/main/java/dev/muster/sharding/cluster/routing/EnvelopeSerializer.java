@@ -10,6 +10,7 @@ import dev.muster.entities.storage.StoredDeliveryState;
 import dev.muster.entities.storage.StoredEvent;
 import dev.muster.entities.storage.StoredPatch;
 import dev.muster.entities.storage.StoredState;
+import dev.muster.entities.storage.StoredTombstone;
 import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.membership.wire.Extensions;
@@ -64,6 +65,8 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             return "E";
         } else if (message instanceof StoredDeliveryState) {
             return "M";
+        } else if (message instanceof StoredTombstone) {
+            return "X";
         } else if (message instanceof StoredPatch) {
             return "SP";
         } else if (message instanceof StoredState stored) {
@@ -101,6 +104,8 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             patch.write(out);
         } else if (message instanceof StoredDeliveryState stored) {
             DeliveryRecordCodec.write(stored.part(), out);
+        } else if (message instanceof StoredTombstone tombstone) {
+            DeliveryRecordCodec.write(tombstone.remains(), out);
         } else if (message instanceof RememberedEntities remembered) {
             remembered.write(out);
         } else if (message instanceof WakeupEntries agenda) {
@@ -160,6 +165,7 @@ public final class EnvelopeSerializer extends SerializerWithStringManifest {
             case "M" ->
                 new StoredDeliveryState(
                         in.version() == 1 ? FirstRecordFormat.readChanges(in) : DeliveryRecordCodec.read(in));
+            case "X" -> new StoredTombstone(DeliveryRecordCodec.read(in));
             case "L" -> RememberedEntities.read(in);
             case "W" -> WakeupEntries.read(in);
             default -> in.version() == 1 ? readRetiredRecord(in, manifest) : readNetworkMessage(in, manifest);

@@ -4,6 +4,8 @@ import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.storage.PatchedState;
 import dev.muster.entities.storage.StoredEvent;
 import dev.muster.entities.storage.StoredState;
+import dev.muster.entities.storage.StoredTombstone;
+import dev.muster.entities.storage.TombstoneJournal;
 import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.Journal;
@@ -17,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -79,7 +82,9 @@ public final class SimulatedStore {
     public StoredData dataOf(String persistenceId) {
         StoredData data = byPersistenceId.computeIfAbsent(persistenceId, id -> new StoredData(memory, id, serializer));
         if (isPatchLog(persistenceId)) {
-            dataOf(PatchedState.ownerIdOf(persistenceId)).setPatchLog(data);
+            dataOf(ownerIdOf(persistenceId)).setPatchLog(data);
+        } else if (isAuxiliary(persistenceId)) {
+            dataOf(ownerIdOf(persistenceId)).setTombstoneJournal(data);
         }
         return data;
     }
@@ -143,7 +148,7 @@ public final class SimulatedStore {
             entries.stream()
                     .filter(entry -> entry.payload() instanceof StoredEvent)
                     .forEach(entry -> reportChange(persistenceId, entry.sequenceNr(), false));
-            if (!isPatchLog(persistenceId)) {
+            if (!isAuxiliary(persistenceId)) {
                 journalListeners.forEach(listener -> listener.accept(persistenceId));
             }
         });
@@ -151,7 +156,7 @@ public final class SimulatedStore {
 
     CompletableFuture<?> commitDeletion(String persistenceId, Journal writer, long sequenceNr) {
         return dataOf(persistenceId).deleteJournalTo(writer, sequenceNr).thenAccept(isErased -> {
-            if (isErased && !isPatchLog(persistenceId)) {
+            if (isErased && !isAuxiliary(persistenceId)) {
                 reportChange(persistenceId, sequenceNr, true);
                 cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
                 journalListeners.forEach(listener -> listener.accept(persistenceId));
@@ -164,13 +169,17 @@ public final class SimulatedStore {
         StoredData data = dataOf(persistenceId);
         Object before = data.stateRecord().orElse(null);
         return data.writeState(held, revision, value).thenRun(() -> {
-            reportChange(persistenceId, revision, value == null);
-            if (value == null) {
-                cluster.trace().addNote(participantOf(persistenceId), () -> "is erased");
+            boolean isErased = value == null || value instanceof StoredTombstone;
+            reportChange(persistenceId, revision, isErased);
+            if (isErased) {
+                String note = !(before instanceof StoredTombstone)
+                        ? "is erased"
+                        : value == null ? "removes its tombstone" : "updates its tombstone";
+                cluster.trace().addNote(participantOf(persistenceId), () -> note);
             } else if (!(before instanceof StoredState old
                     && value instanceof StoredState next
                     && old.state().equals(next.state()))) {
-                traceCommit(persistenceId, value);
+                traceCommit(persistenceId, Objects.requireNonNull(value));
             }
         });
     }
@@ -310,9 +319,18 @@ public final class SimulatedStore {
         return !PatchedState.ownerIdOf(persistenceId).equals(persistenceId);
     }
 
-    /** Returns the entity that a persistence id, or the id of a patch log, belongs to. */
+    /** Returns whether the id is that of a journal beside an entity's own data, which no reader of events sees. */
+    private static boolean isAuxiliary(String persistenceId) {
+        return !ownerIdOf(persistenceId).equals(persistenceId);
+    }
+
+    private static String ownerIdOf(String persistenceId) {
+        return TombstoneJournal.ownerIdOf(PatchedState.ownerIdOf(persistenceId));
+    }
+
+    /** Returns the entity that a persistence id, or the id of an auxiliary journal, belongs to. */
     static EntityName entityOf(String id) {
-        String persistenceId = PatchedState.ownerIdOf(id);
+        String persistenceId = ownerIdOf(id);
         int separator = persistenceId.indexOf('|');
         return new EntityName(persistenceId.substring(0, separator), persistenceId.substring(separator + 1));
     }

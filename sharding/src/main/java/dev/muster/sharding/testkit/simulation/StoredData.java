@@ -1,8 +1,11 @@
 package dev.muster.sharding.testkit.simulation;
 
+import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.entities.pekko.PluginValues;
+import dev.muster.entities.storage.ErasureEntries;
 import dev.muster.entities.storage.PatchedState;
 import dev.muster.entities.storage.StoredDeliveryState;
+import dev.muster.entities.storage.StoredTombstone;
 import dev.muster.membership.store.InMemoryStore;
 import dev.muster.membership.store.InMemoryStore.Row;
 import dev.muster.membership.store.Journal;
@@ -40,6 +43,7 @@ public final class StoredData {
     private long changeCount;
     private long bytesWritten;
     private @Nullable StoredData patchLog;
+    private @Nullable StoredData tombstoneJournal;
 
     StoredData(InMemoryStore memory, String persistenceId, EnvelopeSerializer serializer) {
         this.memory = memory;
@@ -60,7 +64,12 @@ public final class StoredData {
                 .map(entry -> entry.withPayload(roundTrip(entry.payload())))
                 .toList();
         return writer.append(copies).thenRun(() -> {
-            copies.forEach(entry -> history.add(entry.payload()));
+            for (JournalEntry entry : copies) {
+                if (ErasureEntries.isErasure(entry.payload())) {
+                    history.clear();
+                }
+                history.add(entry.payload());
+            }
             changeCount += copies.size();
         });
     }
@@ -146,9 +155,23 @@ public final class StoredData {
         return log == null ? stateRecord() : PatchedState.read(this::stateRecord, log::replay);
     }
 
-    /** Returns the record in the durable state store, which may be only a checkpoint. */
+    /** Returns the record in the durable state store, which may be only a checkpoint. A tombstone counts as none. */
     public Optional<Object> stateRecord() {
-        return data.state();
+        return data.state().filter(value -> !(value instanceof StoredTombstone));
+    }
+
+    /** Returns the tombstone of an erased entity, unless it is still in the journal with the erased events. */
+    public Optional<DeliveryRecord> tombstone() {
+        if (data.state().orElse(null) instanceof StoredTombstone stored) {
+            return Optional.of(stored.remains());
+        }
+        return Optional.ofNullable(tombstoneJournal)
+                .map(copies -> copies.journal().lastEntry())
+                .map(last -> ((StoredDeliveryState) last.getValue().payload()).part());
+    }
+
+    void setTombstoneJournal(StoredData journal) {
+        tombstoneJournal = journal;
     }
 
     void setPatchLog(StoredData log) {

@@ -4,6 +4,7 @@ import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.delivery.DeliveryState;
 import dev.muster.entities.entity.EntityTypeContext;
 import dev.muster.entities.foundation.request.EntityName;
+import dev.muster.entities.storage.ErasureEntries;
 import dev.muster.entities.storage.StoredDeliveryState;
 import dev.muster.entities.storage.StoredEvent;
 import dev.muster.entities.storage.StoredState;
@@ -63,7 +64,7 @@ public final class StoredEntity {
     public List<EventWithContext<Object>> eventsWithContexts() {
         List<EventWithContext<Object>> events = new ArrayList<>();
         for (Object payload : data.history()) {
-            if (payload instanceof StoredEvent stored) {
+            for (StoredEvent stored : ErasureEntries.eventsIn(payload)) {
                 events.add(new EventWithContext<>(
                         typeContext.protocol().decodeEvent(stored.event()).valueEvenIfPartial(), stored.context()));
             }
@@ -85,6 +86,8 @@ public final class StoredEntity {
         DeliveryState state = new DeliveryState(typeContext.retention(), 1);
         if (data.state().orElse(null) instanceof StoredState stored) {
             state.apply(stored.deliveryState());
+        } else if (data.history().isEmpty()) {
+            data.tombstone().ifPresent(state::apply);
         }
         for (Object payload : data.history()) {
             if (payload instanceof StoredDeliveryState stored) {

@@ -2,9 +2,9 @@ package dev.muster.sharding.bridge.startup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.muster.entities.delivery.DeferredOutboxReply;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
+import dev.muster.entities.delivery.LegacyReply;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.request.SuspendedSenders;
@@ -129,7 +129,7 @@ class GeneratedReleasesTest {
         Cbor reply = writer.encodeReply(pay, money);
         OutgoingMessage message = new OutgoingMessage(1, new EntityName("Wallet", "w"), request, "");
         Reminder reminder = isReply
-                ? new DeferredOutboxReply(message, EncodedReply.success(reply)).toReminder(1)
+                ? LegacyReplies.toReminder(new LegacyReply(message, EncodedReply.success(reply)))
                 : new Reminder("due", 1, request, "");
         MemoryStoreView store = new MemoryStoreView();
         store.putReminder("Wallet", "w", writer.encodeState(money), reminder);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import dev.muster.entities.delivery.DeferredOutboxReply;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
+import dev.muster.entities.delivery.LegacyReply;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.request.SuspendedSenders;
@@ -273,8 +273,8 @@ class StoreChecksTest {
         storeSettings("");
         OutgoingMessage message =
                 new OutgoingMessage(1, new EntityName("Bank", "b"), BANK.encodeRequest(new Bank.Charge(5)), "");
-        DeferredOutboxReply deferred = new DeferredOutboxReply(message, EncodedReply.success(reply));
-        store.putReminder("Order", "o", ORDER.encodeState(0L), deferred.toReminder(1));
+        LegacyReply deferred = new LegacyReply(message, EncodedReply.success(reply));
+        store.putReminder("Order", "o", ORDER.encodeState(0L), LegacyReplies.toReminder(deferred));
     }
 
     private void check(String settings, TypeProtocol... release) {
