@@ -136,7 +136,8 @@ public abstract class Entity<E extends Entity<E>> {
      * Registers a handler that runs when the receiver rejects an outbox message that this entity has sent with
      * {@link Persisted#thenSend}, or a service rejects a {@linkplain #onCall call}.
      * Call this in the constructor. Without such a handler, the rejection is only logged.
-     * The guarantees of {@link #onReply} and its rule for supertypes apply.
+     * The guarantees of {@link #onReply} and its rule for supertypes apply. If the receiver can
+     * {@linkplain Waiting lose a deferred reply}, use {@link #onRejectedWithCode} and check the outcome.
      *
      * <pre>{@code
      * onRejected(Shop.Credit.class, (credit, reason) -> persist(new Returned(credit.cents())).thenDone());
@@ -529,8 +530,11 @@ public abstract class Entity<E extends Entity<E>> {
 
     /**
      * Called when the entity is activated, after its stored state has been recovered and before its first request.
-     * Override it to restart timers and pipes from the state. It runs on the entity's thread, like a handler. The
-     * default does nothing.
+     * Override it to restart timers from the state. It runs on the entity's thread, like a handler. The default does
+     * nothing.
+     *
+     * <p>A pipe of an earlier instance may still deliver its result, so give a pipe that starts here a
+     * {@linkplain #pipe(String, CompletionStage, Function) key}. For work that must finish, use {@link Persisted#thenCall}.
      *
      * <p>If the entity has been erased and is only being watched or queried, its timers are held until it is revived.
      */

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Muster itself rejects a request whose idempotency key belongs to another request or caller. The reason is then
  * {@link FailureReason#KEY_REUSED}, and the outcome {@link RequestOutcome#UNKNOWN}.
  *
+ * <p>Muster rejects an outbox message with that outcome and the code {@code reply-lost} if its receiver has
+ * {@linkplain Waiting lost the deferred reply}.
+ *
  * <p>A workflow's {@linkplain Workflow#call call} to an external service fails with this exception to signal that the
  * service rejected it and did nothing.
  */

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The caller's ask timeout still applies. If the entity is passivated, moves or restarts before it replies, Muster
- * sends it the request again. An ask without an idempotency key is not sent again if its handler has started a pipe or
- * sent a request, and one with a key is not while a pipe works toward its reply. Such an ask fails with
- * {@link EntityFailed} and an unknown outcome instead.
+ * sends it the request again, unless the request's handler has started a pipe. Its outcome is then unknown: a request with
+ * an idempotency key fails with {@link RequestForgotten}, an outbox message is rejected with the code {@code reply-lost},
+ * and a plain ask fails with {@link EntityFailed}. So does a plain ask whose handler has sent a request.
  *
  * <p>One instance holds at most {@value WaitingReplies#MAX_WAITING} requests; when another
  * arrives, the oldest fails with {@link Overloaded}.

@@ -12,6 +12,12 @@ class Order extends DurableEntity<Order, Order.State> {
     }
 }
 
+class Warehouse {
+    static boolean hasStock(String item) {
+        return true;
+    }
+}
+
 class Cart extends DurableEntity<Cart, Long> {
     record Reprice() implements Request<Cart, Void> {}
 

@@ -181,6 +181,25 @@ class StartMarksTest {
         assertThat(printer.jobs).hasSize(1);
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"DONE", "UNDONE"})
+    void an_operator_can_resolve_a_step_that_has_lost_its_reply_but_not_repeat_it(WorkflowStatus.Phase end) {
+        EntityRef<Publication> publication = app.entity(Publication.class, "p");
+        publication.await(Publication.start("Dune"));
+        interrupt(Interruption.RESTART);
+
+        assertThatThrownBy(() -> publication.await(Publication.retry())).hasMessageContaining("nothing to retry");
+        if (end == WorkflowStatus.Phase.DONE) {
+            publication.await(Publication.skip("print"));
+        } else {
+            publication.await(Publication.undoAssumingNoEffect("print", "nothing was printed"));
+        }
+        app.advance(ofMinutes(1));
+
+        assertThat(publication.await(Publication.status()).phase()).isEqualTo(end);
+        assertThat(printer.jobs).hasSize(1);
+    }
+
     @Test
     void the_result_of_a_message_that_has_lost_its_reply_still_arrives() {
         app.entity(Author.class, "a").await(new Author.Submit());
