@@ -439,7 +439,8 @@ public abstract class Entity<E extends Entity<E>> {
      * @param key shared with {@code pipeBlocking}, but not with timers
      */
     // Not final, because an existing subclass may already declare this method.
-    protected <T> void pipe(String key, CompletionStage<T> stage, Function<? super T, ? extends Request<E, ?>> request) {
+    protected <T> void pipe(
+            String key, CompletionStage<T> stage, Function<? super T, ? extends Request<E, ?>> request) {
         pipe(key, stage, request, Entity::rethrow);
     }
 
@@ -506,7 +507,8 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /** Like {@link #pipeBlocking(Callable, Function)}, with a {@linkplain #pipe(String, CompletionStage, Function) key}. */
-    protected <T> void pipeBlocking(String key, Callable<T> work, Function<? super T, ? extends Request<E, ?>> request) {
+    protected <T> void pipeBlocking(
+            String key, Callable<T> work, Function<? super T, ? extends Request<E, ?>> request) {
         pipeBlocking(key, work, request, Entity::rethrow);
     }
 

@@ -141,8 +141,10 @@ public sealed interface BehaviorOutput {
      * @param onFailure converts a failure to a request; null if the entity starts the work again by itself
      * @param key null unless the pipe replaces the one with the same key, and ends with its instance
      */
-    record Pipe(Consumer<PipeSink> source, @Nullable Function<? super Throwable, ?> onFailure, @Nullable String key)
-            implements BehaviorOutput {
+    record Pipe(
+            Consumer<PipeSink> source,
+            @Nullable Function<? super Throwable, ?> onFailure,
+            @Nullable String key) implements BehaviorOutput {
         public Pipe(Consumer<PipeSink> source) {
             this(source, null, null);
         }

@@ -214,7 +214,10 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
 
     @Override
     public <T> void pipeBlocking(
-            @Nullable String key, Callable<T> work, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure) {
+            @Nullable String key,
+            Callable<T> work,
+            Function<? super T, ?> request,
+            Function<? super Throwable, ?> onFailure) {
         addOutput(new BehaviorOutput.Pipe(
                 pipe -> PipeCalls.startBlocking(pipe, "", work, forwardToPipe(pipe, request, onFailure)),
                 onFailure,

@@ -71,7 +71,9 @@ final class NodePipeSink implements PipeSink, DetachedPipes.Pipe {
      * workflow or a consumer, which repeats the work from its stored state.
      */
     boolean needsDelivery() {
-        return onFailure != null && origin.key() == null && !origin.instance().behavior().resumesOwnWork();
+        return onFailure != null
+                && origin.key() == null
+                && !origin.instance().behavior().resumesOwnWork();
     }
 
     @Override

@@ -70,9 +70,17 @@ public interface EntityRuntime<E extends Entity<E>> {
 
     void deferReplyTo(WaitingReplies replies);
 
-    <T> void pipe(@Nullable String key, CompletionStage<T> stage, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure);
+    <T> void pipe(
+            @Nullable String key,
+            CompletionStage<T> stage,
+            Function<? super T, ?> request,
+            Function<? super Throwable, ?> onFailure);
 
-    <T> void pipeBlocking(@Nullable String key, Callable<T> work, Function<? super T, ?> request, Function<? super Throwable, ?> onFailure);
+    <T> void pipeBlocking(
+            @Nullable String key,
+            Callable<T> work,
+            Function<? super T, ?> request,
+            Function<? super Throwable, ?> onFailure);
 
     /** Records that the running handler must return a write as its effect. */
     void markWriteStarted();

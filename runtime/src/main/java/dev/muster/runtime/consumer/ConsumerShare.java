@@ -494,7 +494,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         reader = consumers.replaceReader(attached, id(), offsetState, election);
         enterPhase(Phase.OPENING);
         pipe(
-                "open", reader.open(),
+                "open",
+                reader.open(),
                 opened -> new Opened(currentAttempt),
                 failed -> new Failed(currentAttempt, rememberAndDescribe(failed)));
     }
@@ -517,7 +518,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
         long currentAttempt = attempt;
         enterPhase(Phase.READING);
         pipe(
-                "read", requireReader().readBatch(),
+                "read",
+                requireReader().readBatch(),
                 time -> new Read(currentAttempt, time),
                 failed -> new Failed(currentAttempt, rememberAndDescribe(failed)));
     }
@@ -537,7 +539,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             long currentAttempt = attempt;
             enterPhase(Phase.HANDLING);
             pipe(
-                    "handle", requireReader().handleBatch(STEP_TIMEOUT.delay(timeoutCount + 1)),
+                    "handle",
+                    requireReader().handleBatch(STEP_TIMEOUT.delay(timeoutCount + 1)),
                     batchOutcome -> new Handled(
                             currentAttempt,
                             Optional.ofNullable(batchOutcome.newOffset()).map(EventOffset::text),
@@ -639,7 +642,8 @@ final class ConsumerShare extends DurableEntity<ConsumerShare, ConsumerShare.Off
             long currentAttempt = attempt;
             isCheckingHold = true;
             pipe(
-                    "check", requireReader().checkCaughtUp(),
+                    "check",
+                    requireReader().checkCaughtUp(),
                     hasCaughtUp -> new HoldChecked(currentAttempt, hasCaughtUp),
                     failed -> new HoldChecked(currentAttempt, false));
         } else {
