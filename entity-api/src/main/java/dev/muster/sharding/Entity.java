@@ -67,6 +67,24 @@ public abstract class Entity<E extends Entity<E>> {
     }
 
     /**
+     * Like {@link #on}, for a request that only reads. Such a <em>query</em> is still answered while earlier requests are
+     * blocked, for example by a full outbox. It then does not see their effects. It does not revive an erased entity.
+     *
+     * <pre>{@code
+     * onQuery(GetBalance.class, get -> reply(state().balance()));
+     * }</pre>
+     *
+     * @param handler fails its request if it returns a write
+     * @throws IllegalStateException if the type already has a handler, or the constructor has returned
+     */
+    // The runtime calls a handler only with instances of the class that it was registered for.
+    @SuppressWarnings("unchecked")
+    protected final <R, Q extends Request<E, R>> void onQuery(
+            Class<Q> type, Function<? super Q, ? extends Effect<R>> handler) {
+        runtime.addQueryHandler(type, (Function<Object, Effect<?>>) (Function<?, ?>) handler);
+    }
+
+    /**
      * Registers the function that makes one type of call to an external service. Call this in the constructor. A handler
      * stores such a call with {@link Persisted#thenCall}, and {@link #onReply} or {@link #onRejected} gets its outcome.
      *

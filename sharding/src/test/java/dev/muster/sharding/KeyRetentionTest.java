@@ -324,9 +324,7 @@ class KeyRetentionTest {
     void a_damaged_archive_refuses_keys_until_it_would_have_expired(Kind<?> kind) {
         addKeys(kind, 0, MANY);
         kit.restart();
-        archiveOf(kind)
-                .forEach(blob ->
-                        save(blob.withState(new byte[40])));
+        archiveOf(kind).forEach(blob -> save(blob.withState(new byte[40])));
 
         assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "key-0", kit.now()));
         assertThat(kind.add(kit)).isEqualTo(MANY + 1);
@@ -342,8 +340,7 @@ class KeyRetentionTest {
         addKeys(kind, 0, MANY);
         kit.restart();
         List<Snapshot> backup = archiveOf(kind);
-        backup.forEach(
-                blob -> save(blob.withState(new byte[40])));
+        backup.forEach(blob -> save(blob.withState(new byte[40])));
         assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "new", kit.now()));
         kind.add(kit);
 
@@ -358,9 +355,7 @@ class KeyRetentionTest {
     void timed_keys_pass_a_damaged_archive_and_others_stay_refused(Kind<?> kind) {
         addKeys(kind, 0, MANY);
         kit.restart();
-        archiveOf(kind)
-                .forEach(blob ->
-                        save(blob.withState(new byte[40])));
+        archiveOf(kind).forEach(blob -> save(blob.withState(new byte[40])));
 
         for (int number = 0; number < MANY; number++) {
             kit.advance(Duration.ofSeconds(1));

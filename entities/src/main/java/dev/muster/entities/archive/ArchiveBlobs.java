@@ -25,7 +25,6 @@ final class ArchiveBlobs {
 
     private final SystemStore store;
     private final String snapshotId;
-    
 
     /** The blobs that a read has found. */
     record Loaded(Map<Long, byte[]> encrypted) {

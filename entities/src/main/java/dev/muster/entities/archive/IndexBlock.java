@@ -2,10 +2,10 @@ package dev.muster.entities.archive;
 
 import dev.muster.entities.delivery.KeyMarks;
 import dev.muster.entities.delivery.StoredReply;
-import dev.muster.membership.wire.Pure;
 import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.Pure;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

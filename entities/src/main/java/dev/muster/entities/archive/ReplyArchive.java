@@ -1,20 +1,17 @@
 package dev.muster.entities.archive;
 
-import java.util.function.Predicate;
-import java.util.function.BiFunction;
-import java.util.UUID;
-import dev.muster.entities.foundation.memory.HeapWalk;
-import dev.muster.entities.delivery.KeyMarks;
-import dev.muster.entities.delivery.ArchiveHead.SegmentRange;
-import dev.muster.entities.archive.IndexBlock.FirstFormat;
-import dev.muster.entities.archive.IndexBlock.Batch;
 import dev.muster.entities.archive.IndexBlock.Addition;
+import dev.muster.entities.archive.IndexBlock.Batch;
+import dev.muster.entities.archive.IndexBlock.FirstFormat;
 import dev.muster.entities.delivery.ArchiveHead;
+import dev.muster.entities.delivery.ArchiveHead.SegmentRange;
 import dev.muster.entities.delivery.ArchiveLookup;
 import dev.muster.entities.delivery.DeliveryEntry.RepliesArchived;
+import dev.muster.entities.delivery.KeyMarks;
 import dev.muster.entities.delivery.ReplyRetention;
 import dev.muster.entities.delivery.StoredReplies;
 import dev.muster.entities.delivery.StoredReply;
+import dev.muster.entities.foundation.memory.HeapWalk;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.entities.foundation.threads.Platform;
@@ -26,10 +23,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -191,7 +191,10 @@ public final class ReplyArchive {
     }
 
     private List<Long> findSegments(IdempotencyKey key) {
-        return findBatches(key).stream().filter(hasReplies()).map(Batch::segment).toList();
+        return findBatches(key).stream()
+                .filter(hasReplies())
+                .map(Batch::segment)
+                .toList();
     }
 
     /** Returns a test of whether a batch has replies that have neither expired nor been erased. */
@@ -230,8 +233,9 @@ public final class ReplyArchive {
 
     /** Usually only the newest block has been replaced, which needs no deletion of a range. */
     private void deleteUnusedBlocks() {
-        long sweptBelow =
-                hasSweptIndex && replacedBlocks.size() == 1 ? 0 : index().numbers().get(0);
+        long sweptBelow = hasSweptIndex && replacedBlocks.size() == 1
+                ? 0
+                : index().numbers().get(0);
         if (sweptBelow != 0) {
             indexBlobs.deleteBelow(sweptBelow);
         }

@@ -80,6 +80,11 @@ public final class BehaviorRuntime<E extends Entity<E>> implements EntityRuntime
     }
 
     @Override
+    public void addQueryHandler(Class<?> type, Function<Object, Effect<?>> handler) {
+        behavior.handlers().addQueryHandler(type, handler);
+    }
+
+    @Override
     public void addReplyHandler(Class<?> type, BiFunction<Object, @Nullable Object, Effect<?>> handler) {
         behavior.handlers().addReplyHandler(type, handler);
     }

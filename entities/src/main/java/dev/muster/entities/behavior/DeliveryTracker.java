@@ -32,10 +32,8 @@ import dev.muster.membership.threads.ClockRange;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,8 +72,7 @@ public final class DeliveryTracker {
     /** The changes to the delivery state in the write that is in progress. */
     private DeliveryRecord pendingChanges = DeliveryRecord.EMPTY;
 
-    /** The classes of requests that have exceeded the outbox's limit. Null until one has. */
-    private @Nullable Set<Class<?>> overflowingRequests;
+    private boolean overfillsOutbox;
 
     private record IdempotentRequest(IdempotencyKey key, Class<?> request) {}
 
@@ -191,21 +188,13 @@ public final class DeliveryTracker {
      * Returns the changes to the delivery state for the write that the behavior has started. If the reply is stored,
      * this also runs the reply function, but only after every check that could still prevent the write.
      *
-     * @param isFromCaller whether the input is an ask or a tell, which are subject to back-pressure
-     * @param unrepeatableRequest the class of the request if its handler must not run again, and otherwise null
      * @param trace the trace context to store with new messages and reminders
      * @param applyEvents computes the next state; it runs after those checks, because it may change the state in place
      * @throws WriteAbortedException if the reply function fails or the write exceeds a limit
-     * @throws WriteBlockedException if the outbox is full
      */
-    public DeliveryRecord prepareWrite(
-            EntityBehavior behavior,
-            Instant now,
-            boolean isFromCaller,
-            @Nullable Class<?> unrepeatableRequest,
-            String trace,
-            Runnable applyEvents) {
+    public DeliveryRecord prepareWrite(EntityBehavior behavior, Instant now, String trace, Runnable applyEvents) {
         pendingChanges = DeliveryRecord.EMPTY;
+        overfillsOutbox = false;
         long nowMillis = now.toEpochMilli();
         List<DeliveryEntry> entries = new ArrayList<>();
         if (currentInput instanceof Reminder due) {
@@ -220,7 +209,7 @@ public final class DeliveryTracker {
         behavior.pendingDeliveryEntries().forEach(entry -> entries.add(entry.withTraceContext(trace)));
         if (!behavior.pendingDeliveryEntries().isEmpty()) {
             requireReminderLimit(entries);
-            requireOutboxCapacity(entries, isFromCaller, unrepeatableRequest, nowMillis);
+            checkOutboxCapacity(entries, nowMillis);
         }
         applyEvents.run();
         List<StoredReply> answered = List.of();
@@ -262,6 +251,11 @@ public final class DeliveryTracker {
                 new DeliveryRecord(0, stored == null ? allReplies : stored.sortRenewedFirst(allReplies), allEntries);
     }
 
+    /** Returns whether the prepared write has no room in the outbox. */
+    public boolean overfillsOutbox() {
+        return overfillsOutbox;
+    }
+
     /** Returns the changes in the prepared write. */
     public DeliveryRecord pendingChanges() {
         return pendingChanges;
@@ -280,8 +274,7 @@ public final class DeliveryTracker {
         return due.repeatedAt(next.toEpochMilli());
     }
 
-    private void requireOutboxCapacity(
-            List<DeliveryEntry> entries, boolean isFromCaller, @Nullable Class<?> unrepeatableRequest, long nowMillis) {
+    private void checkOutboxCapacity(List<DeliveryEntry> entries, long nowMillis) {
         List<OutgoingMessage> messages = new ArrayList<>();
         for (DeliveryEntry entry : entries) {
             if (entry instanceof OutgoingMessage message) {
@@ -293,43 +286,15 @@ public final class DeliveryTracker {
                     + " messages, not " + messages.size() + "; send the rest with later writes"));
         }
         Outbox outbox = outbox();
-        // Handling a reply is what frees space in the outbox, so a reply handler never waits for space.
+        // Handling a reply is what frees space in the outbox, so it never counts as overfilling it.
         if (outbox == null
                 || messages.isEmpty()
                 || currentInput instanceof OutgoingMessage
                 || outbox.hasRoomFor(messages)) {
             return;
         }
-        if (unrepeatableRequest != null) {
-            overflowingRequests = overflowingRequests == null ? new HashSet<>() : overflowingRequests;
-            overflowingRequests.add(unrepeatableRequest);
-        } else if (isFromCaller || !outbox.acceptsOverflow(messages, nowMillis)) {
-            throw fullOutbox(outbox, messages);
-        }
+        overfillsOutbox = true;
         outbox.recordOverflow(nowMillis);
-    }
-
-    /**
-     * Returns why a request has to wait before its handler, or null. The write of a handler that has started
-     * outside work may exceed the outbox's limit, so back-pressure applies to the next request of its class instead.
-     */
-    public @Nullable WriteBlockedException checkBackPressure(
-            Class<?> requestType, boolean isFromCaller, EntityBehavior behavior) {
-        Outbox outbox = overflowingRequests != null && overflowingRequests.contains(requestType) ? outbox() : null;
-        return outbox == null
-                        || (isFromCaller
-                                ? outbox.hasRoomFor(List.of())
-                                : outbox.acceptsOverflow(
-                                        List.of(), behavior.environment().now().toEpochMilli()))
-                ? null
-                : fullOutbox(outbox, List.of());
-    }
-
-    private static WriteBlockedException fullOutbox(Outbox outbox, List<OutgoingMessage> messages) {
-        return new WriteBlockedException(
-                "its outbox has " + outbox.unansweredCount() + " unanswered messages",
-                false,
-                () -> outbox.hasRoomFor(messages));
     }
 
     private void requireReminderLimit(List<DeliveryEntry> entries) {

@@ -421,17 +421,6 @@ public final class EntityBehavior {
                 : handlers.typeName() + " [" + id + "] has " + pendingPipes + " pending pipes";
     }
 
-    /** Returns why an incoming tell has to wait before its handler, or null. */
-    public @Nullable WriteBlockedException checkRoomForTell(boolean breaksCycle) {
-        String overloadReason = overloadReason();
-        if (overloadReason != null) {
-            return new WriteBlockedException(
-                    overloadReason, WriteBlockedException.Kind.PIPES, () -> pendingPipes < MAX_PENDING_PIPES);
-        }
-        TellBackPressure backPressure = sideEffects.tellBackPressure();
-        return backPressure == null ? null : backPressure.checkBeforeHandler(breaksCycle);
-    }
-
     /**
      * Returns whether a pipe is pending, whose result would be lost by passivation. Thread safe; the result may be
      * stale.
@@ -780,8 +769,8 @@ public final class EntityBehavior {
         pendingPipes--;
     }
 
-    /** Counts a pipe as pending again, because handling its result was postponed and will be retried. */
-    public void markPipePendingAgain() {
+    /** Counts the pipe of an earlier instance as pending, because this one is about to handle its result. */
+    public void adoptPipe() {
         pendingPipes++;
     }
 
@@ -838,11 +827,6 @@ public final class EntityBehavior {
      * @throws IllegalStateException if {@linkplain #forbidWaiting that is forbidden}; the message is then never sent
      */
     public void sendNowIfDeferred(Runnable sendAction) {
-        sendNowIfDeferred(sendAction, () -> {});
-    }
-
-    /** Like {@link #sendNowIfDeferred(Runnable)}, with a check that can prevent the message by throwing. */
-    public void sendNowIfDeferred(Runnable sendAction, Runnable beforeSend) {
         EntityEnvironment currentEnvironment = environment;
         if (currentEnvironment != null
                 && sideEffects.removeDeferredSend(sendAction, currentEnvironment.currentThread())) {
@@ -851,7 +835,7 @@ public final class EntityBehavior {
                         + "] cannot wait for a reply, because it uses group commit and its messages wait for a later"
                         + " commit. Use pipe(entity(...).ask(...), ...)");
             }
-            beforeSend.run();
+
             sideEffects.markActedOutside();
             sendAction.run();
         }

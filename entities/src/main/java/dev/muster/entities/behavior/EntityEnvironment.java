@@ -60,8 +60,7 @@ public interface EntityEnvironment {
     default void onEntityFailed(Throwable cause, ReplyTo caller) {}
 
     /**
-     * Returns whether an erasure, and a request that needs room in the outbox, wait for messages in flight. If not, the
-     * erasure proceeds and the request fails.
+     * Returns whether a request waits for room. If not, it fails.
      */
     default boolean waitsForOutbox() {
         return true;

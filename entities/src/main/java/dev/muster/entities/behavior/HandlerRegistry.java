@@ -135,6 +135,33 @@ public final class HandlerRegistry {
         typesAndHandlers[end + 1] = handler;
     }
 
+    /** Registers a handler that only reads. */
+    public void addQueryHandler(Class<?> requestType, Function<Object, Effect<?>> handler) {
+        addRequestHandler(requestType, new QueryHandler(handler));
+    }
+
+    private record QueryHandler(Function<Object, Effect<?>> handler) implements Function<Object, Effect<?>> {
+        @Override
+        public Effect<?> apply(Object query) {
+            Effect<?> effect = handler.apply(query);
+            if (effect instanceof Effect.Write<?, ?>
+                    || effect instanceof Effect.Save<?, ?>
+                    || effect instanceof Effect.Forget<?, ?>) {
+                throw new IllegalStateException(
+                        "the handler of " + query.getClass().getSimpleName()
+                                + " is registered with onQuery(...), so it must not persist, save or forget; register it with on(...)");
+            }
+            return effect;
+        }
+    }
+
+    /** Returns the request classes whose handlers only read. */
+    public Set<Class<?>> queryTypes() {
+        Set<Class<?>> queries = handledRequestTypes();
+        queries.removeIf(type -> !(typesAndHandlers[indexOf(type) + 1] instanceof QueryHandler));
+        return queries;
+    }
+
     /** A call is a request of the entity, so that its protocol, its upcasts and the checks of releases cover it. */
     void addService(Class<?> callType, CallService service) {
         requireInConstructor(formatCall("onCall", callType));

@@ -8,7 +8,6 @@ import dev.muster.membership.threads.HeldEffects;
 import dev.muster.sharding.Effect;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +33,7 @@ public final class SideEffectCollector {
     private boolean isHandlerRunning;
     private boolean hasActedOutside;
     private boolean hasSentRequest;
-    /** Whether a handler or its reply function is running, either of which Muster may run again. */
+    /** Whether a handler or its reply function is running, either of which may precede a write that fails. */
     private boolean isRepeatableCode;
 
     /** The writes of the latest handler to replicated data. Its reply function shares them, and so reads them. */
@@ -51,16 +50,10 @@ public final class SideEffectCollector {
     /** The class of the latest request, for reports about blocked handlers. */
     private @Nullable Class<?> currentRequest;
 
-    /** Null unless the running handler, or an earlier run for its input, has sent an ask at once. */
-    private @Nullable SentAsks sentAsks;
-
     /** Null unless tells are waiting for the end of their handler or write. */
     private @Nullable TellReservation reservation;
 
     private InputSource inputSource = InputSource.CALLER;
-
-    /** False in a deadlock, where each restart would otherwise allow another excess. */
-    private boolean mayExceedReceivers = true;
 
     /** The size of the tells of the latest handler. */
     private long handlerTellBytes;
@@ -68,12 +61,12 @@ public final class SideEffectCollector {
     /** Null until a tell has had no room. */
     private @Nullable TellBackPressure tellBackPressure;
 
-    /** Who would repeat the input that is being handled if a tell of its handler had no room. */
+    /** Who learns of it if a tell of the running code has no room. */
     public enum InputSource {
-        /** Its caller learns of the failure, or Muster has stored the input. */
+        /** The caller of the input, or Muster, which has stored it and repeats it. */
         CALLER,
-        /** Muster can run its handler again, because it is a tell to an entity whose state is stored. */
-        REPEATABLE_TELL,
+        /** Nobody, but the input is a tell, so that its sender can be slowed down. */
+        TELL,
         NOBODY
     }
 
@@ -117,7 +110,7 @@ public final class SideEffectCollector {
         return outputs != null && PendingWrite.countPipes(outputs) > 0;
     }
 
-    /** Records that the code has started work that discarding its outputs would not undo, such as an awaited ask. */
+    /** Records that the code has started work that a failed write would not undo, such as an awaited ask. */
     public void markActedOutside() {
         hasActedOutside = true;
     }
@@ -125,35 +118,6 @@ public final class SideEffectCollector {
     /** Returns whether the last handler is known to have started such work. Its direct calls to a service are not visible. */
     public boolean hasActedOutside() {
         return hasActedOutside;
-    }
-
-    /** Is called before a handler, with the asks of the earlier runs for its input. */
-    public void resumeAsks(@Nullable SentAsks earlier) {
-        sentAsks = earlier;
-        if (earlier != null) {
-            earlier.beginNextRun();
-        }
-    }
-
-    /** Is called after a handler. */
-    public @Nullable SentAsks takeSentAsks() {
-        SentAsks taken = sentAsks;
-        sentAsks = null;
-        return taken;
-    }
-
-    /** Returns the outcome of an equal ask that an earlier run of the handler has sent, if there is one. */
-    public SentAsks.@Nullable Result takeEarlierOutcome(
-            SentAsks.Ask ask, BiFunction<SentAsks.Ask, StoredAsk, SentAsks.Result> restore) {
-        SentAsks.Result outcome = sentAsks == null ? null : sentAsks.takeOutcomeOf(ask, restore);
-        hasActedOutside |= outcome != null;
-        return outcome;
-    }
-
-    /** See {@link SentAsks#add}. */
-    public void addSentAsk(SentAsks.Ask ask, SentAsks.Result outcome) {
-        sentAsks = sentAsks == null ? new SentAsks() : sentAsks;
-        sentAsks.add(ask, outcome);
     }
 
     /** Returns whether the calling thread is in a handler or its reply function. */
@@ -186,7 +150,7 @@ public final class SideEffectCollector {
     private static IllegalStateException earlyEffectError(String call) {
         return new IllegalStateException(
                 "a handler that stores something cannot combine a write to replicated data with " + call
-                        + ", because that write would take effect before the commit, and again if the handler is repeated; do both in thenRun(...), or pass the stage to pipe(...)");
+                        + ", because that write would take effect before the commit, which may fail; do both in thenRun(...), or pass the stage to pipe(...)");
     }
 
     /** Removes and returns the deferred sends that meet a condition. */
@@ -253,11 +217,20 @@ public final class SideEffectCollector {
 
     /** Reserves room for a tell that the running code is about to defer. Returns false if there is none. */
     public boolean tryReserveTell(MemoryBudget budget, int bytes) {
+        handlerTellBytes += bytes;
+        return getOrCreateReservation(budget).tryAdd(bytes);
+    }
+
+    /** Charges a tell that may be sent without room. */
+    public void reserveTell(MemoryBudget budget, int bytes) {
+        getOrCreateReservation(budget).add(bytes);
+    }
+
+    private TellReservation getOrCreateReservation(MemoryBudget budget) {
         if (reservation == null) {
             reservation = new TellReservation(budget);
         }
-        handlerTellBytes += bytes;
-        return reservation.tryAdd(bytes);
+        return reservation;
     }
 
     /** Returns whether the deferred tells should leave before another handler adds to them. */
@@ -265,32 +238,26 @@ public final class SideEffectCollector {
         return reservation != null && reservation.isLarge();
     }
 
-    public long handlerTellBytes() {
-        return handlerTellBytes;
-    }
-
-    public void setInputSource(InputSource source, boolean mayExceed) {
+    public void setInputSource(InputSource source) {
         inputSource = source;
-        mayExceedReceivers = mayExceed;
     }
 
-    /**
-     * Handles a tell that has no room. Returns true if it may be sent anyway, and false if the caller has to throw.
-     */
-    public boolean onTellRefused(RuntimeException refusal, MemoryBudget budget, int bytes, ReceiverWait wait) {
+    /** Handles a tell that has no room. Returns true if it may be sent anyway, and false if the caller has to throw. */
+    public boolean tryExceed(MemoryBudget budget, int bytes, ReceiverWait wait) {
         if (inputSource == InputSource.CALLER) {
             return false;
         }
         if (tellBackPressure == null) {
             tellBackPressure = new TellBackPressure();
         }
-        if (inputSource == InputSource.NOBODY || !isHandlerRunning || hasActedOutside) {
-            return mayExceedReceivers && tellBackPressure.tryExceed(bytes, budget, wait);
+        if (inputSource == InputSource.NOBODY || !isHandlerRunning || currentRequest == null) {
+            return tellBackPressure.tryExceed(bytes, budget, wait);
         }
-        if (handlerTellBytes <= budget.limitBytes() / 2) { // More than that might never fit.
-            tellBackPressure.onRefused(refusal, wait);
+        boolean fits = handlerTellBytes <= budget.limitBytes() / 2;
+        if (fits) {
+            tellBackPressure.exceed(currentRequest, bytes, wait);
         }
-        return false;
+        return fits;
     }
 
     public @Nullable TellBackPressure tellBackPressure() {

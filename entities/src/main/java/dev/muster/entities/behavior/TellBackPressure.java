@@ -2,71 +2,80 @@ package dev.muster.entities.behavior;
 
 import dev.muster.entities.foundation.memory.MemoryBudget;
 import dev.muster.entities.foundation.request.ReceiverWait;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what happens when an entity's tell has no room at its receiver, and the input that is being handled has no
- * caller who could repeat it. The entity's incoming tells then wait, so that back-pressure reaches their producer.
+ * Lets an entity's tells exceed the limit of their receiver, if the input that is being handled has no caller who could
+ * repeat it. Incoming tells then wait before their handlers, so that back-pressure reaches their producer.
  *
  * <ul>
- *   <li>A handler that can run again gets the exception. If it does not catch it, its tell waits and is handled anew.
- *   <li>Any other code may exceed the receiver's limit by a small part of the memory budget. The next incoming tell then
- *       waits before its handler.
+ *   <li>The handler of a tell may finish. The next tell of its class waits.
+ *   <li>Any other code may exceed the limit by a small part of the memory budget. The next tell of any class waits.
  * </ul>
  *
  * <p>Not thread safe: the entity instance owns it.
  */
 public final class TellBackPressure {
-    /** An entity may exceed the limits of its receivers by the memory budget divided by this. */
+    /** That small part is the memory budget divided by this. */
     private static final int EXCESS_DIVISOR = 64;
 
+    private final Set<Class<?>> exceedingTells = new HashSet<>();
     private ReceiverWait wait = new ReceiverWait(() -> true, () -> null);
-    private @Nullable RuntimeException refusal;
     private long excessBytes;
-    private boolean hasExceededSinceBlocked;
+    private boolean hasOtherCodeExceeded;
 
-    /** Records the exception that a repeatable handler is about to get. */
-    void onRefused(RuntimeException thrown, ReceiverWait forRoom) {
-        refusal = thrown;
-        wait = forRoom;
+    /** Records that the handler of an incoming tell sends a tell without room. */
+    void exceed(Class<?> incoming, int bytes, ReceiverWait forRoom) {
+        add(bytes, forRoom);
+        exceedingTells.add(incoming);
     }
 
-    /** Returns whether a tell may be sent without room. */
+    /** Returns whether other code may send a tell without room. */
     boolean tryExceed(int bytes, MemoryBudget budget, ReceiverWait forRoom) {
-        long limitBytes = budget.limitBytes() / EXCESS_DIVISOR;
-        if (excessBytes >= limitBytes && wait.hasRoom()) {
-            excessBytes = 0;
-        }
-        if (excessBytes >= limitBytes || !budget.mayOverdraw(bytes)) {
+        resetIfDrained();
+        if (isAtLimit(budget) || !budget.mayOverdraw(bytes)) {
             return false;
         }
-        excessBytes += bytes;
-        hasExceededSinceBlocked = true;
-        wait = forRoom;
+        add(bytes, forRoom);
+        hasOtherCodeExceeded = true;
         return true;
     }
 
+    /** Of several full receivers, it waits for the first, so that one that is stalled is waited for in the end. */
+    private void add(int bytes, ReceiverWait forRoom) {
+        wait = excessBytes == 0 ? forRoom : wait;
+        excessBytes += bytes;
+    }
+
     /**
-     * Returns why an incoming tell has to wait before its handler, or null.
+     * Returns the wait of an incoming tell, or null if its handler may run.
      *
-     * @param breaksCycle whether the wait can end only if such tells run, which they may until one adds to the excess
+     * @param breaksCycle whether the wait can end only if such tells run, which they may unless they keep adding to it
      */
-    public @Nullable WriteBlockedException checkBeforeHandler(boolean breaksCycle) {
-        if (excessBytes > 0 && !wait.hasRoom()) {
-            return breaksCycle && !hasExceededSinceBlocked ? null : blocked();
+    public @Nullable ReceiverWait checkBeforeHandler(Class<?> incoming, boolean breaksCycle, MemoryBudget budget) {
+        resetIfDrained();
+        boolean mustWait = exceedingTells.contains(incoming)
+                ? !breaksCycle || isAtLimit(budget)
+                : hasOtherCodeExceeded && !breaksCycle;
+        return mustWait ? wait : null;
+    }
+
+    /** Returns the receiver that the tells of a class have overfilled, or null. */
+    public @Nullable ReceiverWait findReceiverFilledBy(Class<?> incoming) {
+        return exceedingTells.contains(incoming) ? wait : null;
+    }
+
+    private void resetIfDrained() {
+        if (excessBytes > 0 && wait.hasRoom()) {
+            excessBytes = 0;
+            exceedingTells.clear();
+            hasOtherCodeExceeded = false;
         }
-        excessBytes = 0;
-        return null;
     }
 
-    /** Returns why an incoming tell has to wait if its handler has failed for lack of room, and otherwise null. */
-    @SuppressWarnings("ReferenceEquality") // The handler may have caught the refusal, and thrown another.
-    public @Nullable WriteBlockedException checkFailure(Throwable cause) {
-        return cause == refusal ? blocked() : null;
-    }
-
-    private WriteBlockedException blocked() {
-        hasExceededSinceBlocked = false;
-        return new WriteBlockedException("the receiver of its tells has no room", wait);
+    private boolean isAtLimit(MemoryBudget budget) {
+        return excessBytes >= budget.limitBytes() / EXCESS_DIVISOR;
     }
 }

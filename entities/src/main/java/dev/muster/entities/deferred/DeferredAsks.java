@@ -39,29 +39,9 @@ final class DeferredAsks {
             return;
         }
         DeferredRequest request = new DeferredRequest(
-                replies, delivery.withoutContent(), requestType, !hasStartedWork || behavior.resumesOwnWork());
+                delivery.withoutContent(), requestType, !hasStartedWork || behavior.resumesOwnWork());
         pending.add(request);
         replies.add(request);
-    }
-
-    /**
-     * Returns for a retry the requests that the last handler replied to, because its write was discarded. They have
-     * already left their queue, so nothing else would ever reply to them. Those that must not be repeated wait
-     * for the handler's next run.
-     */
-    void returnUnsentReplies() {
-        returnForRetry(
-                pending.stream()
-                        .filter(request -> request.hasReply && request.isRepeatable)
-                        .toList(),
-                ReturnCause.WRITE_POSTPONED);
-        unsentCount = 0;
-        for (DeferredRequest request : List.copyOf(pending)) {
-            if (request.hasReply) {
-                request.hasReply = false;
-                request.queue.add(request);
-            }
-        }
     }
 
     /** Returns whether a handler has given a reply that is waiting for its commit. */
@@ -71,15 +51,12 @@ final class DeferredAsks {
 
     /** Returns all pending requests to their callers for a retry, because the instance is stopping. */
     void close() {
-        returnForRetry(List.copyOf(pending), ReturnCause.STOPPED);
-    }
-
-    private void returnForRetry(List<DeferredRequest> requests, ReturnCause cause) {
-        requests.forEach(pending::remove);
+        List<DeferredRequest> requests = List.copyOf(pending);
+        pending.clear();
         unsentCount = 0;
         for (DeferredRequest request : requests) {
             RequestDelivery delivery = request.delivery;
-            EncodedReply returned = FailureCodec.returned(delivery, cause);
+            EncodedReply returned = FailureCodec.returned(delivery, ReturnCause.STOPPED);
             if (request.isRepeatable) {
                 delivery.replyTo().replyEncoded(returned);
             } else {
@@ -96,17 +73,15 @@ final class DeferredAsks {
      * handler and its write succeed. Otherwise the instance stops and the request is returned for a retry.
      */
     private final class DeferredRequest implements DeferredReplyQueue.Caller {
-        private final DeferredReplyQueue queue;
         private final RequestDelivery delivery;
         private final Class<?> requestType;
         private final boolean isRepeatable;
         /** Whether a handler has produced the reply, which may still be waiting for a write to commit. */
         private boolean hasReply;
 
-        DeferredRequest(
-                DeferredReplyQueue queue, RequestDelivery delivery, Class<?> requestType, boolean isRepeatable) {
+        DeferredRequest(RequestDelivery delivery, Class<?> requestType, boolean isRepeatable) {
             this.isRepeatable = isRepeatable;
-            this.queue = queue;
+
             this.delivery = delivery;
             this.requestType = requestType;
         }

@@ -87,12 +87,6 @@ public final class DeferredReplies implements EntityFeature {
     }
 
     @Override
-    public void onDiscarded(Turn turn) {
-        asks.returnUnsentReplies();
-        parked.onEffectsDiscarded(turn);
-    }
-
-    @Override
     public void onErased() {
         parked.onErased();
     }

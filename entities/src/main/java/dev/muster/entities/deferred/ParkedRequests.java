@@ -71,9 +71,6 @@ final class ParkedRequests {
     /** The requests that have a reply which has not been sent. */
     private final Set<Parked> answered = new LinkedHashSet<>();
 
-    /** The requests whose reply was taken back, each with the identity of the postponed input that had given it. */
-    private final Map<Parked, @Nullable Object> requeued = new LinkedHashMap<>();
-
     private long lastCopyNanos;
     private int markedCount;
 
@@ -152,7 +149,6 @@ final class ParkedRequests {
 
     /** Adds the replies that have been given to the write that the tracker has prepared. */
     void addRepliesTo(Turn turn, DeliveryTracker tracker) {
-        setRewritten(turn, !(turn.effect() instanceof BehaviorOutput.StoreDeliveryState));
         List<Parked> inWrite = new ArrayList<>();
         List<StoredReply> replies = new ArrayList<>();
         List<DeliveryEntry> messages = new ArrayList<>();
@@ -192,26 +188,6 @@ final class ParkedRequests {
         bySource.values().stream().filter(parked -> parked.isMarked).toList().forEach(Parked::sendStartMark);
     }
 
-    /** Takes back the replies of a handler whose effects were discarded. The requests wait for its next run. */
-    void onEffectsDiscarded(Turn turn) {
-        answered.stream().filter(parked -> !parked.isReleased).toList().forEach(parked -> parked.requeue(turn));
-        setRewritten(turn, false);
-    }
-
-    private void setRewritten(Turn turn, boolean isRewritten) {
-        Object identity = requeued.isEmpty() ? null : identityOf(turn);
-        requeued.forEach((parked, postponed) -> {
-            if (identity != null && identity.equals(postponed)) {
-                parked.isRewritten = isRewritten;
-            }
-        });
-    }
-
-    private static @Nullable Object identityOf(Turn turn) {
-        KeyedRequestId id = turn.keyedId();
-        return id == null ? turn.input() : id;
-    }
-
     /** Returns the requests to their senders for a retry, because the instance is stopping. */
     void close() {
         answered.stream().filter(parked -> parked.isReleased).forEach(Parked::keepForNextInstance);
@@ -230,11 +206,6 @@ final class ParkedRequests {
         private @Nullable EncodedReply encodedReply;
         private boolean isReleased;
         private boolean isStored;
-
-        /** Whether the postponed handler that had replied has run again, and has written without replying. */
-        private boolean isRewritten;
-
-        private long requeuedNanos;
 
         /** Whether the sender has discarded this message. Its reply must not replace a later one in the inbox. */
         private boolean isSuperseded;
@@ -258,8 +229,6 @@ final class ParkedRequests {
             if (copy.key() instanceof OutboxMessageKey later
                     && later.number() > original.id().number()) {
                 isSuperseded = true;
-            } else if (requeued.containsKey(this) && canBeHandledAnew()) {
-                returnForRetry(ReturnCause.WRITE_DISCARDED);
             }
         }
 
@@ -319,7 +288,7 @@ final class ParkedRequests {
             if (!copies.isEmpty()) {
                 value = reply;
                 encodedReply = encoded;
-                requeued.remove(this);
+
                 answered.add(this);
             }
         }
@@ -341,14 +310,6 @@ final class ParkedRequests {
             }
         }
 
-        /**
-         * Returns whether to give up on a reply that was taken back, because the postponed handler may have dropped its
-         * reference to the queue.
-         */
-        boolean canBeHandledAnew() {
-            return !isCallRunning() && (isRewritten || isLongAgo(requeuedNanos));
-        }
-
         void keepForNextInstance() {
             mailbox.shard()
                     .unstoredReplies()
@@ -361,14 +322,6 @@ final class ParkedRequests {
             mailbox.shareOutcome(copies.getLast(), original.requestType(), failure)
                     .makeFinal();
             send(failure);
-        }
-
-        void requeue(Turn turn) {
-            answered.remove(this);
-            requeued.put(this, identityOf(turn));
-            isRewritten = false;
-            requeuedNanos = mailbox.platform().nanoTime();
-            queue.addKeyed(this);
         }
 
         EncodedReply encodeReply() {
@@ -411,7 +364,7 @@ final class ParkedRequests {
                 markedCount--;
             }
             answered.remove(this);
-            requeued.remove(this);
+
             queue.removeKeyed(this);
             List<RequestDelivery> waiting = List.copyOf(copies);
             copies.clear();

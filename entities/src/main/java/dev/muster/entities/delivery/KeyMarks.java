@@ -2,9 +2,9 @@ package dev.muster.entities.delivery;
 
 import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.entities.foundation.request.RequestFingerprint;
-import dev.muster.membership.wire.Pure;
 import dev.muster.membership.wire.FrameReader;
 import dev.muster.membership.wire.FrameWriter;
+import dev.muster.membership.wire.Pure;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

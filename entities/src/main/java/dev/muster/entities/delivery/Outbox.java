@@ -162,18 +162,18 @@ public final class Outbox {
         return 100L + message.message().cbor().size();
     }
 
-    /** Returns whether a caller's request may add these messages. An empty outbox accepts messages of any size. */
+    /** Returns whether these messages fit. An empty outbox accepts messages of any size. */
     public boolean hasRoomFor(List<OutgoingMessage> newMessages) {
         return fitsWithinLimit(newMessages, 1);
     }
 
     /**
-     * Returns whether the handler of an incoming outbox message, a reminder, a timer or a pipe may add these messages.
+     * Returns whether the handler of an incoming outbox message, a reminder, a timer or a pipe may add messages.
      * Such work may be needed to drain another outbox, so it is never blocked completely. Far beyond the limit, it is
      * throttled to one write per reply received, or one per second.
      */
-    public boolean acceptsOverflow(List<OutgoingMessage> newMessages, long nowMillis) {
-        return fitsWithinLimit(newMessages, OVERFLOW_FACTOR) || nowMillis >= nextOverflowMillis;
+    public boolean acceptsOverflow(long nowMillis) {
+        return fitsWithinLimit(List.of(), OVERFLOW_FACTOR) || nowMillis >= nextOverflowMillis;
     }
 
     /** Records a write that {@link #acceptsOverflow} has allowed. */

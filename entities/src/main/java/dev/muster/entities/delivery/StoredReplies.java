@@ -1,11 +1,11 @@
 package dev.muster.entities.delivery;
 
-import java.util.Collection;
 import dev.muster.entities.delivery.DeliveryEntry.RepliesArchived;
 import dev.muster.entities.foundation.request.IdempotencyKey;
 import dev.muster.membership.threads.ClockRange;
 import dev.muster.membership.wire.Pure;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -115,7 +115,8 @@ public final class StoredReplies {
         lostBeforeMillis = Math.max(lostBeforeMillis, archive.lostBeforeMillis());
         head = archive.head();
         if (archive.lastMark() != 0) {
-            // Timed keys are not looked up in the archive, so the watermark has to cover those that an erasure has marked.
+            // Timed keys are not looked up in the archive, so the watermark has to cover those that an erasure has
+            // marked.
             evictedBeforeMillis = Math.max(evictedBeforeMillis, marks.latestFirstTriedMillis() + 1);
             marks = marks.after(archive.lastMark());
         }

@@ -117,21 +117,13 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     void receive(EntityInput input) {
         HeldEffects.Source outer = HeldEffects.replaceSource(this);
         try {
-            WaitingTells tells = waitingTellsIfPresent();
-            if (tells != null) {
-                handBackQueued();
-                tells.beforeMessage(input.message());
+            if (holdsTellsForLease()) {
+                releaseTellsIfLeased();
             }
             if (!input.tryEndOnArrival(this)) {
                 dispatch(input);
             }
-            if (queueIfPresent() != null) {
-                drainQueue();
-                holdQueuedTells();
-            }
-            if (waitingTellsIfPresent() != null) {
-                handBackQueued();
-            }
+            drainQueue();
             perform(lifecycle().onQueueDrained(conditions));
         } catch (Throwable thrown) { // An escaping exception would leave the mailbox unscheduled forever.
             LOG.error("Failed to process a message for [{}]; stopping the entity", label(), thrown);
@@ -149,6 +141,24 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             releaseReservedTells();
         }
         updateCharge();
+    }
+
+    /** Lets the tells that have waited for the lease arrive again, because the entity may have to start for them. */
+    private void releaseTellsIfLeased() {
+        handBackQueued();
+        if (!holdsTellsForLease() || !(entities().hasLease() || shard().isStopped())) {
+            return;
+        }
+        for (EntityInput input : getOrCreateQueue().drain(true)) {
+            if (!input.offerTo(this::tryFollowHeldTells)) {
+                dispatch(input);
+            }
+            drainQueue();
+        }
+        getOrCreateQueue().setStoppedBy(RequestObstacle.NO_LEASE); // They count as waiting until a write has succeeded.
+        if (shard().isStopping()) {
+            tell(Control.PASSIVATE); // They may have started the entity again.
+        }
     }
 
     /** Other threads change an instance during its recovery and its erasure. */
@@ -206,7 +216,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     private boolean tryContinue(Object message) {
         if (message instanceof Report report) {
             if (report.from() == storage
-                    && !(report.result() == StoreResult.FAILED && tryKeepWrite(report.causeOrDefault()))) {
+                    && !(report.result() == StoreResult.FAILED && tryKeepWrite(report.causeOrDefault(), true))) {
                 perform(lifecycle().onStoreResult(report.result(), conditions), report);
             }
         } else if (message instanceof RememberedEntitiesActor.Updated updated) {
@@ -235,7 +245,12 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             }
         } else if (message instanceof NoLease refused) {
             if (refused.instance() == instance) {
-                getOrCreateQueue().removeIf(this::tryHoldForLease); // The lease may be back already.
+                forEachQueued(
+                        input -> { // The lease may be back already.
+                            if (!input.offerTo(this::tryHoldForLease)) {
+                                stashOrRefuse(input);
+                            }
+                        });
                 failStart(new NotOwner("its node has no lease"), RequestObstacle.NO_LEASE);
             }
         } else {
@@ -272,7 +287,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     /** Refuses the asks that wait for a start, and gives the start up if nothing else needs it. */
     private void refuseForMemory(Footprint.Waiter waiter) {
         InputQueue queue = getOrCreateQueue();
-        queue.stash().removeIf(this::tryRefuseForMemory);
+        queue.removeArrivedIf(this::tryRefuseForMemory);
         if (queue.isEmpty()
                 && waiter.trigger() instanceof EntityInput first
                 && first.kind() instanceof Input.Request
@@ -309,21 +324,15 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     private void startWaitingWrite(WakeupEntry.Registered registration) {
         Throwable failure = registration.failure();
         if (!entities().hasLease()) {
-            if (!tryKeepWrite(new NotOwner("its node has no lease"))) {
+            if (!tryKeepWrite(new NotOwner("its node has no lease"), false)) {
                 perform(lifecycle().onLeaseLostBeforeWrite());
             }
         } else if (failure == null) {
             registration.write().run();
-        } else if (!tryKeepWrite(failure)) {
+        } else if (!tryKeepWrite(failure, false)) {
             isScheduleFailure = true;
             try {
-                // A restart at once would repeat a tell's write as fast as the schedule fails.
-                perform(
-                        lifecycle()
-                                .onStoreResult(
-                                        turns().hasTellInCommit() ? StoreResult.FAILED : StoreResult.REJECTED,
-                                        conditions),
-                        registration);
+                perform(lifecycle().onStoreResult(StoreResult.REJECTED, conditions), registration);
             } finally {
                 isScheduleFailure = false;
             }
@@ -331,12 +340,12 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     }
 
     /** While a failed write waits for the store, tells wait with it and asks are refused, as after any such failure. */
-    private boolean tryKeepWrite(Throwable cause) {
-        if (lifecycle().phase() != Phase.WRITING || !turns().tryKeepWrite(cause)) {
+    private boolean tryKeepWrite(Throwable cause, boolean mayBeStored) {
+        if (lifecycle().phase() != Phase.WRITING || !turns().tryKeepWrite(cause, mayBeStored)) {
             return false;
         }
-        getOrCreateWaitingTells().onStopped(RequestObstacle.STORE_FAILED);
-        getOrCreateQueue().stash().removeIf(delivery -> {
+        getOrCreateQueue().setStoppedBy(RequestObstacle.STORE_FAILED);
+        getOrCreateQueue().removeArrivedIf(delivery -> {
             boolean isRefused = !letsWait(RequestObstacle.STORE_FAILED, delivery);
             if (isRefused) {
                 new RequestInput(delivery).refuse(this, Refusal.STORE_FAILED, cause);
@@ -346,34 +355,39 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         return true;
     }
 
-    /** Handles the waiting messages for as long as the entity is ready. The backlog is older than the stash. */
+    /** Handles the waiting inputs for as long as the entity is ready. */
     private void drainQueue() {
-        for (InputQueue queue = queueIfPresent(); queue != null && continuesDuringHandOff(); queue = queueIfPresent()) {
+        while (queueIfPresent() != null && continuesDuringHandOff() && tryHandleNext(getOrCreateQueue())) {
             updateCharge();
-            // The backlog of a dormant entity holds only reads, because any other request would have revived it.
-            RequestDelivery unblocked = isActive() || isDormant() ? queue.pollBacklog() : null;
-            EntityInput stashed = unblocked == null ? queue.stash().poll() : null;
-            if (unblocked != null) {
-                ThreadProgress.beginInput(this);
-                handleUnblocked(new RequestInput(unblocked));
-            } else if (stashed != null && startsGroup(stashed, queue)) {
-                handleAsGroup(stashed, queue.stash());
-            } else if (stashed != null) {
-                dispatch(stashed);
-            } else {
-                if (queue.isEmpty()) {
-                    removeQueue();
-                }
-                return;
-            }
+        }
+        if (holdsTellsForLease()) {
+            getOrCreateQueue().removeArrivedIf(this::tryFollowHeldTells);
+            handBackQueued();
+        } else if (queueIfPresent() != null && getOrCreateQueue().waitingTells() != null) {
+            handBackQueued();
         }
     }
 
+    private boolean tryHandleNext(InputQueue queue) {
+        // A dormant entity holds only reads, because any other request would have revived it.
+        EntityInput unblocked = (isActive() || isDormant()) && !queue.isAwaitingLease() ? queue.pollHeld() : null;
+        EntityInput arrived = unblocked == null ? queue.poll() : null;
+        if (unblocked != null) {
+            ThreadProgress.beginInput(this);
+            handleUnblocked(unblocked);
+        } else if (arrived != null && startsGroup(arrived, queue)) {
+            handleAsGroup(arrived, queue);
+        } else if (arrived != null) {
+            dispatch(arrived);
+        }
+        return unblocked != null || arrived != null;
+    }
+
     private boolean startsGroup(EntityInput first, InputQueue queue) {
-        EntityInput second = queue.stash().peek();
+        EntityInput second = queue.peek();
         return entities().typeContext().usesGroupCommit()
                 && isActive()
-                && !queue.hasBacklog()
+                && queue.obstacle() == null
                 && first.canShareCommit()
                 && second != null
                 && second.canShareCommit();
@@ -381,13 +395,16 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     /** Handles stashed requests until their {@link Commit} is full, and starts it. */
     @SuppressWarnings("ReferenceEquality") // identity tells the current instance from an earlier one
-    private void handleAsGroup(EntityInput first, Stash stash) {
+    private void handleAsGroup(EntityInput first, InputQueue queue) {
         EntityInstance grouping = requireInstance();
         grouping.turns().openGroup();
         dispatch(first);
-        while (instance == grouping && isActive() && grouping.turns().canGroupTake(stash.peek())) {
+        while (instance == grouping
+                && isActive()
+                && queue.obstacle() == null
+                && grouping.turns().canGroupTake(queue.peek())) {
             onInputEnded(); // Only the last member's time includes the commit, so the average is that of a member.
-            dispatch(Objects.requireNonNull(stash.poll()));
+            dispatch(Objects.requireNonNull(queue.poll()));
         }
         if (instance == grouping) {
             try {
@@ -460,7 +477,6 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case FINISH_RECOVERY -> {
                 onLoaded();
                 entities().restartTracker().setUnreadReason(entityId(), null);
-                resolveFailedWrite(storage.fencedVersion());
                 perform(lifecycle().onRecovered(requireInstance().finishRecovery(), storage.isErased(), conditions));
             }
             case ANSWER_PROBES -> answerProbes();
@@ -490,25 +506,17 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 turns().onCommitted(this::endFailureStreak);
             }
             case FAIL_REJECTED_WRITE ->
-                throw turns().onWriteFailed(
-                                storeName() + " rejected the write", causeOf(subject), Commit.Failure.FINAL);
+                throw turns().onWriteFailed(storeName() + " rejected the write", causeOf(subject));
             case REFUSE_UNSTARTED_WRITE -> throw turns().onLeaseLostBeforeWrite();
             case LOG_STORE_FAILURE ->
                 logFailureBriefly(LOG, "is deactivated because " + storeName() + " failed", causeOf(subject));
-            case FAIL_WRITE ->
-                turns().onWriteFailed(
-                                storeName() + " failed the write",
-                                causeOf(subject),
-                                subject instanceof WakeupEntry.Registered
-                                        ? Commit.Failure.NOT_STARTED
-                                        : Commit.Failure.UNCLEAR);
+            case FAIL_WRITE -> turns().onWriteFailed(storeName() + " failed the write", causeOf(subject));
             case ABANDON_WRITE ->
                 turns().onWriteFailed(
                                 "the entity was stopped during the write",
                                 subject instanceof Throwable cause
                                         ? cause
-                                        : new IllegalStateException("its shard has stopped"),
-                                Commit.Failure.FINAL);
+                                        : new IllegalStateException("its shard has stopped"));
 
             case ERASE_DATA -> turns().erasure().write();
             case END_RESUMED_ERASURE -> {
@@ -557,7 +565,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                                 ? lifecycle().onWorkAbandoned()
                                 : lifecycle().onDrainChecked(!requireInstance().drain(), conditions));
             case RETRY_PASSIVATION_LATER -> tellAfter(DRAIN_POLL_INTERVAL, Control.PASSIVATE);
-            case START_GRACE_PERIOD -> getOrCreateQueue().startHandOffGracePeriod(shard().graceNanos());
+            case START_GRACE_PERIOD -> getOrCreateQueue().startGracePeriod(shard().graceNanos());
             case STORE_DELIVERY_PROGRESS -> {
                 requireInstance().storeDeliveryProgress();
                 perform(lifecycle().onProgressChecked());
@@ -572,14 +580,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     /** Handles a message, unless it is a request that has to stay behind a blocked one. */
     private void handleInOrder(EntityInput input) {
-        InputQueue queue = queueIfPresent();
-        if (queue != null && queue.tryTick(input.message(), shard().areSendersHolding())) {
-            if (!entities().hasLease()) {
-                queue.excuseStall();
-            } else if (requireInstance().trackerIfPresent() != null) {
-                requireInstance().submit(StoredWork.AWAITED); // Repeats the queries that an erasure is waiting for.
-            }
-        } else if (input.tryStart(this)) {
+        if (input.tryStart(this)) {
             handle(input);
         }
     }
@@ -681,14 +682,15 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             return false;
         }
         new RequestInput(delivery).awaitRestart(this);
-        getOrCreateWaitingTells().onStopped(obstacle);
+        getOrCreateQueue().setStoppedBy(obstacle == RequestObstacle.ROLLOUT ? obstacle : RequestObstacle.STORE_FAILED);
         return true;
     }
 
+    /** Empties the queue, except for the tells that wait for a lease. */
     private void forEachQueued(Consumer<EntityInput> action) {
-        InputQueue queue = removeQueue();
+        InputQueue queue = queueIfPresent();
         if (queue != null) {
-            queue.drain(action);
+            queue.drain(!queue.isAwaitingLease()).forEach(action);
         }
     }
 
@@ -740,7 +742,8 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         EntityInstance probed = requireInstance();
         probed.endRecovery(SUCCESS);
         InputQueue queue = queueIfPresent();
-        boolean wasWoken = queue != null && queue.stash().anyMatch(input -> input.kind() == Input.OwnWork.WAKEUP);
+        boolean wasWoken =
+                queue != null && queue.arrivedInputs().anyMatch(input -> input.kind() == Input.OwnWork.WAKEUP);
         forEachQueued(input -> {
             if (input.kind() == Input.Request.SETTLEMENT_QUERY) { // Any other request would have started the entity.
                 input.handle(probed);
@@ -788,7 +791,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     private void unblockQueue() {
         InputQueue queue = queueIfPresent();
         if (queue != null) {
-            queue.unblock();
+            queue.onNewInstance();
         }
     }
 
@@ -978,10 +981,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     @Override
     void onMailboxClosed() {
-        InputQueue left = removeQueue();
-        if (left != null) {
-            left.stash().forEach(Activation::discardIfPipeResult);
-        }
+        forEachQueued(Activation::discardIfPipeResult);
         forEachFeature(EntityFeature::onMailboxClosed);
         if (footprint != null) {
             footprint.onInstanceClosed(this);

@@ -32,8 +32,7 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
 
     @Override
     public boolean isPastStopDeadline() {
-        return mailbox.shard().stoppingForNanos()
-                >= mailbox.entities().typeContext().settings().stopDeadline().toNanos();
+        return mailbox.shard().isPastStopDeadline();
     }
 
     @Override
@@ -42,7 +41,7 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
         FailureStreak streak = mailbox.entities().restartTracker().failureStreak(mailbox.entityId());
         // A stopping shard cannot wait for a backoff, but a start that would only fail again is of no use to it.
         return (isShardStopping() && (!streak.isCausedByStart() || hasQueuedRequests()))
-                || (queue != null && queue.stash().hasBackedOffTells())
+                || (queue != null && queue.hasBackedOffTells())
                 || streak.canRestart(mailbox.platform().nanoTime());
     }
 
@@ -55,7 +54,9 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     @Override
     public boolean hasQueuedWork() {
         InputQueue queue = mailbox.queueIfPresent();
-        return queue != null && queue.hasWork(input -> Lifecycle.requiresActivation(input.kind()));
+        return queue != null
+                && (queue.hasBlockedRequests()
+                        || queue.arrivedInputs().anyMatch(input -> Lifecycle.requiresActivation(input.kind())));
     }
 
     @Override
@@ -68,7 +69,7 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     public boolean hasEarlierResults() {
         InputQueue queue = mailbox.queueIfPresent();
         return queue != null
-                && queue.stash()
+                && queue.arrivedInputs()
                         .anyMatch(
                                 input -> input.message() instanceof FeatureInput feature && feature.isEarlierResult());
     }
@@ -76,6 +77,6 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
     @Override
     public boolean hasBacklog() {
         InputQueue queue = mailbox.queueIfPresent();
-        return queue != null && queue.hasBacklog();
+        return queue != null && queue.hasBlockedRequests();
     }
 }

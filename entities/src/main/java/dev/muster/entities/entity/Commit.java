@@ -8,7 +8,6 @@ import dev.muster.entities.delivery.ReplyRetention;
 import dev.muster.entities.delivery.WakeupSchedule;
 import dev.muster.entities.entity.EntityFeature.Need;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
-import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.keyed.KeyedRequestId;
 import dev.muster.entities.storage.EntityStorage;
 import dev.muster.entities.storage.EntityStorage.EncodedWrite;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
  * applied at once, but its reply and side effects are held until the whole group has committed. A request that only
  * reads becomes a member too, because its reply depends on the writes before it.
  *
- * <p>Anything unusual ends the group: a failure, an erasure, a deferred reply, or a write that is blocked or too large.
+ * <p>Anything unusual ends the group: a failure, an erasure, a deferred reply, or a write that is too large.
  * That request becomes the group's <em>tail</em>. Its handler has run, but the result is performed only after the
  * commit, in the same way as without a group. So each of those cases has one implementation, and fails alone.
  *
- * <p>A group is open only while the activation takes requests from its stash, and at most one write is in progress.
+ * <p>A group is open only while the activation takes requests from its queue, and at most one write is in progress.
  * Timers, polls, reminders and passivation therefore never see uncommitted state. Not thread safe.
  */
 final class Commit {
@@ -71,16 +71,6 @@ final class Commit {
     private @Nullable KeptWrite kept;
 
     private @Nullable Erasure erasure;
-
-    /** What is known about a write that has not committed. */
-    enum Failure {
-        /** It has not reached the store. */
-        NOT_STARTED,
-        /** The store has failed it, and the next recovery shows whether it was stored. */
-        UNCLEAR,
-        /** It must not be repeated. */
-        FINAL
-    }
 
     private enum State {
         OPEN,
@@ -213,10 +203,6 @@ final class Commit {
         instance.storage().onWriteAccepted();
         if (!(turn.effect() instanceof BehaviorOutput.StoreDeliveryState)) {
             instance.behavior().onStateReplaced();
-            Backlog backlog = mailbox.backlogIfPresent();
-            if (backlog != null && !backlog.isRunning(turn.input()) && turn.addsErasableData()) {
-                backlog.onBypassingWrite(turn instanceof RequestTurn);
-            }
         }
         if (protocol().isDurable()) {
             writes.clear();
@@ -286,32 +272,37 @@ final class Commit {
         }
     }
 
-    /** Returns whether a write that the store has failed is tried again by this instance; see {@link KeptWrite}. */
-    boolean tryKeep(Throwable cause) {
-        if (kept == null && canKeep() && needsInstance()) {
+    /** Returns whether a write that has failed is tried again by this instance; see {@link KeptWrite}. */
+    boolean tryKeep(Throwable cause, boolean mayBeStored) {
+        if (state != State.STARTED || isErasure() || (mayBeStored && versionBefore == EntityStorage.UNKNOWN_VERSION)) {
+            return false;
+        }
+        if (kept == null && needsInstance()) {
             kept = new KeptWrite(instance, versionBefore, this::startWrite);
         }
         return kept != null && kept.tryRetryLater(cause);
     }
 
-    private boolean canKeep() {
-        return state == State.STARTED
-                && !isErasure()
-                && versionBefore != EntityStorage.UNKNOWN_VERSION
-                && !instance.behavior().resumesOwnWork();
-    }
-
-    boolean waitsForLease() {
-        return (tail != null && tail.waitsForLease())
-                || members.stream().anyMatch(member -> member.turn().waitsForLease());
-    }
-
+    /** A workflow or a consumer resumes its work from its stored state, so only a tell would be lost to it. */
     private boolean needsInstance() {
-        return mailbox.needs(Need.SAME_INSTANCE)
-                || (tail != null && tail.needsKeptWrite())
-                || members.stream()
-                        .anyMatch(member -> member.turn().needsKeptWrite()
-                                || mailbox.isLastAttempt(member.turn().asRepeatableTell()));
+        return instance.behavior().resumesOwnWork()
+                ? anyTurn(turn -> turn instanceof RequestTurn request
+                        && request.delivery().isTell())
+                : mailbox.needs(Need.SAME_INSTANCE) || keepsResults();
+    }
+
+    /** See {@link Turn#keepsResult}. */
+    boolean keepsResults() {
+        return anyTurn(Turn::keepsResult);
+    }
+
+    private boolean anyTurn(Predicate<Turn> condition) {
+        return (tail != null && condition.test(tail))
+                || members.stream().map(Member::turn).anyMatch(condition);
+    }
+
+    void close() {
+        state = state == State.OPEN ? State.FULL : state;
     }
 
     Erasure erasure() {
@@ -322,7 +313,7 @@ final class Commit {
     void complete(Consumer<Turn> release) {
         assert state == State.STARTED : state;
         List<Member> committed = members;
-        members = List.of(); // No later failure may return them to the stash.
+        members = List.of(); // No later failure may return them to the queue.
         if (!isErasure()) {
             if (committed.get(0).result() == null) {
                 applyDeliveryChanges();
@@ -341,39 +332,30 @@ final class Commit {
     }
 
     /**
-     * Returns the turns of a group that cannot have had any effect to the head of the stash, in their order. An ask
+     * Returns the turns of a group that cannot have had any effect to the head of the queue, in their order. An ask
      * ahead of a failed write is refused instead, because that write may be stored, and a hand-off would let the ask run
      * after it.
      *
      * @param mayBeStored whether the write has reached the store
-     * @param failure decides whether the tells that have written return there too
      * @return the other turns, which have to fail
      */
-    List<Turn> abandon(boolean mayBeStored, Failure failure) {
+    List<Turn> abandon(boolean mayBeStored) {
         if (mayBeStored && state == State.STARTED && isErasure()) {
             mailbox.shard().unstoredReplies().onErasureFailed(mailbox.entityId());
         }
-        members.forEach(member -> member.turn().keepSentAsks());
-        if (tail != null) {
-            tail.keepSentAsks();
-        }
         List<Turn> failed = new ArrayList<>();
         List<Turn> refused = new ArrayList<>();
-        if (tail != null && mustNotRunAgain(tail)) {
+        if (tail != null && !tryPutBack(tail)) {
             refused.add(tail);
-        } else if (tail != null) {
-            putBack(tail);
         }
         boolean mayBeOvertaken = false;
         for (int index = members.size() - 1; index >= 0; index--) {
             Member member = members.get(index);
             boolean hasFailed = member.result() == null || (mayBeStored && member.isWrite());
-            if (hasFailed && !tryRepeat(member.turn(), failure)) {
+            if (hasFailed) {
                 failed.add(0, member.turn());
-            } else if ((mayBeOvertaken && !member.isWrite()) || mustNotRunAgain(member.turn())) {
+            } else if ((mayBeOvertaken && !member.isWrite()) || !tryPutBack(member.turn())) {
                 refused.add(0, member.turn());
-            } else {
-                putBack(member.turn());
             }
             mayBeOvertaken |= mayBeStored && member.isWrite();
         }
@@ -384,35 +366,17 @@ final class Commit {
         return failed;
     }
 
-    private boolean tryRepeat(Turn turn, Failure failure) {
-        RequestDelivery tell = turn.asRepeatableTell();
-        return tell != null
-                && switch (failure) {
-                    case NOT_STARTED -> true;
-                    // A restart for an erasure that has been stored would revive the entity.
-                    case UNCLEAR -> !isErasure() && mailbox.tryAwaitRecovery(tell, versionBefore);
-                    case FINAL -> false;
-                };
-    }
-
-    private static boolean mustNotRunAgain(Turn turn) {
-        return turn instanceof RequestTurn request && request.mustNotRunAgain();
-    }
-
-    private static void putBack(Turn turn) {
+    private boolean tryPutBack(Turn turn) {
+        if (!(turn instanceof RequestTurn request) || request.mustNotRunAgain()) {
+            return false;
+        }
         turn.endObservation(Result.REFUSED, null);
-        turn.putBack();
+        mailbox.putBackAfterHandler(request.delivery());
+        return true;
     }
 
     long writerCount() {
         return members.stream().filter(Member::isWrite).count();
-    }
-
-    boolean hasTell() {
-        return members.stream()
-                .anyMatch(member -> member.turn() instanceof RequestTurn request
-                        ? request.delivery().isTell()
-                        : member.turn().asRepeatableTell() != null);
     }
 
     boolean isStarted() {

@@ -2,7 +2,6 @@ package dev.muster.entities.entity;
 
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
-import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.keyed.KeyedRequestId;
 import dev.muster.entities.keyed.ParkedRequest;
 import dev.muster.entityapi.protocol.Envelope;
@@ -92,13 +91,8 @@ public interface EntityFeature {
 
     /**
      * Is called last while a turn's write or erasure is encoded, if the entity has delivery state.
-     *
-     * @throws WriteBlockedException if the turn has to wait
      */
     default void prepareWrite(Turn turn, DeliveryTracker tracker) {}
-
-    /** Is called when the effects of a turn have been discarded, and the instance continues without them. */
-    default void onDiscarded(Turn turn) {}
 
     /** Is called when a write has committed, before its replies and side effects are released. */
     default void onCommitted(List<Envelope> journalEntries) {}

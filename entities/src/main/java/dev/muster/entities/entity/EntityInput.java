@@ -5,6 +5,7 @@ import dev.muster.entities.foundation.observation.TraceContext;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.keyed.KeyedRequestId;
 import dev.muster.entities.lifecycle.Input;
+import dev.muster.entities.queue.RequestQueue;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * so the queues and the {@link Activation} do not test its class. The defaults are those of an {@link InternalInput},
  * and a {@link RequestInput} overrides them. Both are the mailbox's own list nodes, so they cost no further allocation.
  */
-interface EntityInput {
+interface EntityInput extends RequestQueue.Input {
     /** Why an input is not handled. */
     enum Refusal {
         STASH_FULL,
@@ -54,17 +55,18 @@ interface EntityInput {
         return 0;
     }
 
-    /** Returns whether the sender waits for a reply, and so would learn of a refusal. */
-    default boolean isAwaited() {
-        return false;
-    }
-
     /** Is called when the input leaves the mailbox. Returns true if it has been dealt with, without an instance. */
     boolean tryEndOnArrival(EntityMailbox mailbox);
 
+    @Override
+    default @Nullable RequestDelivery request() {
+        return null;
+    }
+
     /** Lets {@code tryTake} answer the input or take it over, if it has a sender. Returns whether that has happened. */
     default boolean offerTo(Predicate<RequestDelivery> tryTake) {
-        return false;
+        RequestDelivery request = request();
+        return request != null && tryTake.test(request);
     }
 
     /** Starts the recovery of an instance that was created for this input. */

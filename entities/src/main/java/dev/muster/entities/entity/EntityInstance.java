@@ -164,6 +164,11 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         return wakeup;
     }
 
+    /** Returns whether an input of the entity's own has to come again later, because the outbox is far beyond its limit. */
+    public boolean isThrottled(Class<?> input) {
+        return mailbox.entities().backPressure().isThrottled(input, tracker);
+    }
+
     /** Thread safe. */
     public boolean isClosed() {
         return isClosed;

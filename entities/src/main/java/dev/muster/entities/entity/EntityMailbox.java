@@ -1,10 +1,8 @@
 package dev.muster.entities.entity;
 
 import dev.muster.entities.foundation.observation.EntityMdc;
-import dev.muster.entities.foundation.request.ActivationTell;
 import dev.muster.entities.foundation.request.EncodedReply;
 import dev.muster.entities.foundation.request.EntityName;
-import dev.muster.entities.foundation.request.ReplyStatus;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.foundation.request.RequestObstacle;
 import dev.muster.entities.foundation.threads.Platform;
@@ -14,8 +12,9 @@ import dev.muster.entities.keyed.RecentOutcomes;
 import dev.muster.entities.lifecycle.Input;
 import dev.muster.entities.lifecycle.Lifecycle;
 import dev.muster.entities.lifecycle.Phase;
+import dev.muster.entities.queue.Blocker;
+import dev.muster.entities.queue.RequestQueue;
 import dev.muster.entities.storage.EntityStorage;
-import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.entityapi.protocol.DeletionHold;
 import dev.muster.membership.log.ThrowableText;
 import dev.muster.sharding.RequestContext;
@@ -25,6 +24,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -51,9 +51,6 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Empty until the first feature is created, and then one for each of the shard's types. */
     private EntityFeature[] features = NO_FEATURES;
-
-    /** Null unless the write of a tell has failed, and none has succeeded since. */
-    private @Nullable FailedWrite failedWrite;
 
     /** The asks that a failed group has queued again after their handlers had run. Null once a write has succeeded. */
     private @Nullable Set<RequestDelivery> handledAsks;
@@ -91,34 +88,18 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     /** Stays false until the held tells have been released, so that nothing overtakes them. */
     @Override
     public final boolean hasLease() {
-        return !holdsTellsFor(RequestObstacle.NO_LEASE) && entities().hasLease();
+        return !holdsTellsForLease() && entities().hasLease();
     }
 
-    @Override
-    final WaitingTells newWaitingTells() {
-        return new WaitingTells(this);
-    }
-
-    private boolean holdsTellsFor(RequestObstacle obstacle) {
-        WaitingTells tells = waitingTellsIfPresent();
-        return tells != null && tells.holdsFor(obstacle);
-    }
-
-    /** Returns whether tells wait for a rollout or for a consumer, so that later requests must not write. */
-    final boolean holdsTellsForRollout() {
-        WaitingTells tells = waitingTellsIfPresent();
-        return tells != null && tells.holdsFor(RequestObstacle.ROLLOUT) && tells.holdsTells();
-    }
-
-    final boolean holdsErasingTell() {
-        WaitingTells tells = waitingTellsIfPresent();
-        return tells != null && tells.isAwaitingErasure();
+    final boolean holdsTellsForLease() {
+        InputQueue queue = queueIfPresent();
+        return queue != null && queue.isAwaitingLease();
     }
 
     /** Returns whether tells are queued for which the entity keeps trying to reach the store. */
     public final boolean hasTellsAwaitingStore() {
-        WaitingTells tells = waitingTellsIfPresent();
-        return tells != null && tells.isAwaitingStore();
+        InputQueue queue = queueIfPresent();
+        return queue != null && queue.isAwaitingStore();
     }
 
     /** Refuses a request whose turn has come without a node lease, unless it can be held. */
@@ -132,7 +113,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     final boolean tryHoldForLease(RequestDelivery delivery) {
         boolean waits = letsWait(RequestObstacle.NO_LEASE, delivery);
         if (waits) {
-            getOrCreateWaitingTells().hold(delivery, RequestObstacle.NO_LEASE);
+            block(delivery, Blocker.NO_LEASE);
         }
         return waits;
     }
@@ -141,69 +122,66 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return (shard.isStopped() ? RequestObstacle.SHARD_STOPPED : obstacle).letsWait(delivery.isTell());
     }
 
-    /**
-     * Holds a tell or a plain ask that cannot be handled until a rollout is over, or returns any other request to its
-     * sender.
-     *
-     * @param isRepeatable whether the attempt has had no effect
-     */
-    final void postponeForRollout(RequestDelivery delivery, RuntimeException reason, boolean isRepeatable) {
-        Backlog backlog = backlogIfPresent();
-        if (backlog != null && backlog.isPassing(delivery)) { // It keeps its place behind the blocked tell.
-            backlog.block(String.valueOf(reason.getMessage()), false, () -> true);
-            return;
-        }
-        if (WaitingTells.isPlainAsk(delivery)
-                && (reason instanceof ReleaseMismatchException || holdsErasingTell())
-                && !shard.isStopped()
-                && !holdsTellsFor(RequestObstacle.NO_LEASE)
-                && getOrCreateWaitingTells().tryHoldAsk(delivery, reason)) {
-            return;
-        }
-        if (!letsWait(RequestObstacle.ROLLOUT, delivery)
-                || !getOrCreateWaitingTells().tryHoldForRollout(delivery, reason, isRepeatable)) {
-            entities().rejector().rejectForRelease(delivery, reason);
-            return;
-        }
-        entities().rejector().logPostponedTell(delivery, reason);
-        InputQueue queue = queueIfPresent();
-        if (queue != null) {
-            queue.removeIf(this::tryFollowHeldTells);
+    /** Holds a request that cannot run in its turn. */
+    final void block(RequestDelivery delivery, Blocker blocker) {
+        InputQueue queue = getOrCreateQueue();
+        queue.onRequestAdded();
+        queue.block(new RequestInput(delivery), blocker);
+        scheduleTick(queue);
+    }
+
+    final void scheduleTick(InputQueue queue) {
+        if (queue.tryScheduleTick()) {
+            tellAfter(RequestQueue.TICK_INTERVAL, queue);
         }
     }
 
-    /** Holds a tell that would otherwise overtake the held tells. Without a lease, it also refuses such an ask. */
-    final boolean tryFollowHeldTells(RequestDelivery delivery) {
-        WaitingTells tells = waitingTellsIfPresent();
-        if (tells == null || !tells.holdsTells() || !delivery.isFromCaller()) {
-            return false;
-        }
-        if (tells.holdsFor(RequestObstacle.ROLLOUT)
-                && (!delivery.isTell() || delivery.replyTo() instanceof ActivationTell)) {
-            return false;
-        }
-        if (delivery.isTell()) {
-            tells.followEarly(delivery);
+    /**
+     * Holds an ask or a tell that needs another release, for as long as a rollout is in progress. A tell holds up its
+     * entity, so its shard is moved to that release.
+     *
+     * @param isOver returns whether this release can handle the request now
+     */
+    final void awaitRelease(RequestDelivery delivery, RuntimeException reason, BooleanSupplier isOver) {
+        InputQueue queue = getOrCreateQueue();
+        RequestRejector rejector = entities().rejector();
+        if (!delivery.isFromCaller() || shard.isStopped() || !queue.isInRollout()) {
+            rejector.rejectForRelease(delivery, reason);
+        } else if (delivery.isTell()) {
+            rejector.logPostponedTell(delivery, reason);
+            block(delivery, new Blocker(RequestObstacle.TELL_NEEDS_RELEASE, "a tell needs another release", () -> {
+                entities().typeContext().rollout().unreadValues().requestMove(id); // A request can be lost.
+                return isOver.getAsBoolean() || !queue.isInRollout();
+            }));
         } else {
+            block(
+                    delivery,
+                    new Blocker(
+                            RequestObstacle.ASK_NEEDS_RELEASE,
+                            rejector.reportWaitForRelease(delivery, reason),
+                            isOver));
+        }
+    }
+
+    final boolean isQuery(RequestDelivery delivery) {
+        return delivery.key() == null && (delivery.isQuery() || entities().isQuery(delivery.request()));
+    }
+
+    /** Holds a tell behind those that wait for a lease, or refuses an ask that would overtake them. */
+    final boolean tryFollowHeldTells(RequestDelivery delivery) {
+        boolean follows = holdsTellsForLease() && delivery.isFromCaller();
+        if (follows) {
             holdOrRefuse(delivery);
         }
-        return true;
-    }
-
-    /** Lets the requests that are left in the queue follow the tells that are held for a lease, if there are any. */
-    final void holdQueuedTells() {
-        InputQueue left = holdsTellsFor(RequestObstacle.NO_LEASE) ? removeQueue() : null;
-        if (left != null) {
-            left.drain(input -> {
-                if (!input.offerTo(request -> tryHoldForLease(request) || tryFollowHeldTells(request))) {
-                    stashOrRefuse(input);
-                }
-            });
-        }
+        return follows;
     }
 
     final void stashOrRefuse(EntityInput input) {
-        if (!getOrCreateQueue().tryStash(input)) {
+        InputQueue queue = getOrCreateQueue();
+        if (input.request() != null) {
+            queue.onRequestAdded();
+        }
+        if (!queue.offer(input)) {
             input.refuse(this, EntityInput.Refusal.STASH_FULL, null);
         }
     }
@@ -213,56 +191,16 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
      * during a write, because some may be copies that only its outcome can answer.
      */
     final @Nullable Predicate<RequestDelivery> handBackQueued() {
-        Predicate<RequestDelivery> ofShard = shard.handBack();
-        if (ofShard == null || isWriting() || shard.isStopped()) {
+        Predicate<RequestDelivery> tryHandBack = shard.handBack();
+        if (tryHandBack == null || isWriting() || shard.isStopped()) {
             return null;
-        }
-        Predicate<RequestDelivery> tryMove =
-                shard.postponedAsks().hasAnyOf(id) ? delivery -> tryMoveWithAsks(delivery, ofShard) : ofShard;
-        Predicate<RequestDelivery> tryHandBack = failedWrite != null && failedWrite.isInDoubt()
-                ? delivery -> tryDropInDoubt(delivery, "its shard is stopping") || tryMove.test(delivery)
-                : tryMove;
-        WaitingTells tells = waitingTellsIfPresent();
-        if (tells != null) {
-            tells.handBack(tryHandBack);
         }
         InputQueue queue = queueIfPresent();
         if (queue != null) {
-            queue.handBack(tryHandBack, this::onWaitingRequestLeft);
+            queue.handBack(tryHandBack);
         }
         return tryHandBack;
     }
-
-    /** If the next owner would repeat the asks of an earlier run, the request stays. No older one is waiting then. */
-    private boolean tryMoveWithAsks(RequestDelivery delivery, Predicate<RequestDelivery> tryMove) {
-        RequestDelivery moving = shard.postponedAsks().prepareMove(delivery);
-        return moving == null ? tryGiveUpAtDeadline(delivery) : tryMove.test(moving);
-    }
-
-    private boolean tryGiveUpAtDeadline(RequestDelivery delivery) {
-        boolean isOver = !shard.servesOnlyRequests() && new ActivationConditions(this).isPastStopDeadline();
-        if (isOver) {
-            rejectExpired(delivery, label() + " has to move, and still cannot store the result of this request");
-        }
-        return isOver;
-    }
-
-    /** If the request has sent an ask, the failure is one that {@code once} does not retry. */
-    @Override
-    final void rejectExpired(RequestDelivery delivery, String text) {
-        if (!delivery.isFromCaller() || !shard.postponedAsks().contains(delivery)) {
-            entities().rejector().rejectExpired(delivery, text);
-            return;
-        }
-        String failure = text + "; its handler has sent an ask, which may have taken effect";
-        if (delivery.isTell()) {
-            entities().rejector().dropTell(failure);
-        } else {
-            delivery.replyTo().fail(ReplyStatus.ENTITY_FAILED, failure);
-        }
-    }
-
-    void onWaitingRequestLeft(RequestDelivery delivery, boolean isOvertaken) {}
 
     /** Frees the room of replaced tells before their turn, because a burst of restarts would fill the queue. */
     final void dropReplacedTells() {
@@ -301,59 +239,16 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     /** Makes a request whose turn had come the oldest waiting one again. */
     final void putBack(RequestDelivery delivery) {
-        if (delivery.isTell() && holdsTellsFor(RequestObstacle.NO_LEASE)) {
-            getOrCreateWaitingTells().putBack(delivery);
-        } else {
-            getOrCreateQueue().putBack(delivery);
-        }
-    }
-
-    /** Records that the write of a tell has failed. Returns whether the tell may be queued again; see {@link FailedWrite}. */
-    final boolean tryAwaitRecovery(RequestDelivery tell, long versionBefore) {
-        if (versionBefore == EntityStorage.UNKNOWN_VERSION) {
-            return false;
-        }
-        if (failedWrite == null || failedWrite.versionBefore() != versionBefore) {
-            failedWrite = new FailedWrite(versionBefore);
-        }
-        return failedWrite.tryAdd(tell);
-    }
-
-    final boolean isLastAttempt(@Nullable RequestDelivery tell) {
-        return failedWrite != null && tell != null && failedWrite.isLastAttempt(tell);
-    }
-
-    /** Drops the tells of a failed write, unless a recovery has found the version that the write started from. */
-    final void resolveFailedWrite(long storedVersion) {
-        FailedWrite failed = failedWrite;
-        if (failed == null || !failed.isInDoubt()) {
-            return;
-        }
-        if (storedVersion != failed.versionBefore()) {
-            Predicate<RequestDelivery> tryDrop = tell -> tryDropInDoubt(tell, "the stored data has changed");
-            getOrCreateWaitingTells().removeIf(tryDrop);
-            getOrCreateQueue().removeIf(tryDrop);
-        }
-        failed.endDoubt();
-    }
-
-    private boolean tryDropInDoubt(RequestDelivery tell, String circumstance) {
-        boolean isInDoubt = failedWrite != null && failedWrite.tryRemove(tell);
-        if (isInDoubt) {
-            entities()
-                    .rejector()
-                    .dropTell(label() + " does not repeat a failed write that may have been stored, because "
-                            + circumstance);
-        }
-        return isInDoubt;
+        InputQueue queue = getOrCreateQueue();
+        queue.onRequestAdded();
+        queue.putBack(new RequestInput(delivery));
     }
 
     final void onWriteCommitted() {
-        failedWrite = null;
         handledAsks = null;
-        WaitingTells tells = waitingTellsIfPresent();
-        if (tells != null) {
-            tells.onWriteCommitted();
+        InputQueue queue = queueIfPresent();
+        if (queue != null) {
+            queue.setStoppedBy(null);
         }
     }
 
@@ -409,8 +304,9 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
 
     @Override
     final boolean canCloseWhenEmpty() {
+        InputQueue queue = queueIfPresent();
         return lifecycle.phase() == Phase.INACTIVE
-                && waitingTellsIfPresent() == null
+                && (queue == null || queue.waitingTells() == null)
                 && (timerBytes() == 0 || shard.isStopping() || shard.isStopped());
     }
 
@@ -430,7 +326,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         tell(outcome);
         InputQueue queue = queueIfPresent();
         if (queue != null) {
-            queue.stash().removeIf(shard.recentOutcomes()::tryAnswer);
+            queue.removeArrivedIf(shard.recentOutcomes()::tryAnswer);
         }
         return outcome;
     }

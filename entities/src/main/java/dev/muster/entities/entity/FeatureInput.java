@@ -8,6 +8,9 @@ public interface FeatureInput {
     /** The delay before an input is tried again when its node has no lease. */
     Duration NO_LEASE_DELAY = Duration.ofMillis(100);
 
+    /** The delay before a {@linkplain EntityInstance#isThrottled throttled} input is tried again. */
+    Duration THROTTLE_DELAY = Duration.ofMillis(500);
+
     /** Handles the input. The instance may be a later one than that which has caused it. */
     void handle(EntityInstance instance);
 

@@ -1,273 +1,150 @@
 package dev.muster.entities.entity;
 
-import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.foundation.memory.MemoryUse;
-import dev.muster.entities.foundation.request.ReceiverWait;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.foundation.request.RequestObstacle;
+import dev.muster.entities.foundation.request.RolloutWait;
 import dev.muster.entities.foundation.request.WaitingTellCharge;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import dev.muster.entities.queue.RequestQueue;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that an entity has taken from its mailbox and cannot handle yet. They wait in the {@link Stash} while it
- * recovers or writes, and in the {@link Backlog} behind a request that needs earlier work to end first. It
- * outlives a failed instance. An idle entity has none. Not thread safe.
+ * An entity's {@link RequestQueue}, with the memory that it is charged and the state of its timer. It outlives a failed
+ * instance, and an idle entity has none. It is a subclass and not a separate object, because most writes create one.
+ *
+ * <p>Not thread safe, except where noted.
  */
-final class InputQueue {
-    /** Leaves room for a few reads under any budget, which may overtake the blocked requests. */
-    private static final int MIN_BACKLOG_BYTES = 4 << 10;
+final class InputQueue extends RequestQueue<EntityInput> {
+    /** Leaves room for a few queries under any budget, which may pass the held requests. */
+    private static final int MIN_HELD_ASK_BYTES = 4 << 10;
 
-    private final MeteredMailbox mailbox;
     private final LocalEntities entities;
-    private final Stash stash = new Stash();
 
-    /** Null if no request is blocked. */
-    private @Nullable Backlog backlog;
+    /** The charge for the held asks. Tells have their own, so that they leave room for queries. */
+    private long chargedAskBytes;
 
-    /** The charge for the asks in the backlog. Its tells have their own, so that they leave room for reads. */
-    private long chargedBacklogBytes;
+    /** Null until a tell has waited for an obstacle. */
+    private @Nullable WaitingTellCharge tellCharge;
 
-    /** Null until a tell has been in the backlog. */
-    private @Nullable WaitingTellCharge blockedTells;
+    /** What has stopped the entity, and so keeps its arrived tells waiting. Null once a write has succeeded. */
+    private @Nullable RequestObstacle stoppedBy;
 
     /** The hand-back that has declined all requests that are here, if any. */
     private @Nullable Predicate<RequestDelivery> offeredTo;
 
-    InputQueue(MeteredMailbox mailbox, LocalEntities entities) {
-        this.mailbox = mailbox;
+    private @Nullable RolloutWait rolloutWait;
+    private boolean isTickScheduled;
+
+    InputQueue(LocalEntities entities) {
+        super(entities.rejector());
         this.entities = entities;
     }
 
-    Stash stash() {
-        return stash;
+    boolean isAwaitingLease() {
+        return obstacle() == RequestObstacle.NO_LEASE;
     }
 
-    boolean isEmpty() {
-        return backlog == null && stash.isEmpty();
+    boolean isAwaitingStore() {
+        return stoppedBy == RequestObstacle.STORE_FAILED;
     }
 
-    /** Thread safe; the result may be stale. */
-    boolean hasBacklog() {
-        return backlog != null;
+    /** Returns whether requests are held for a running entity. Thread safe; the result may be stale. */
+    boolean hasBlockedRequests() {
+        RequestObstacle obstacle = obstacle();
+        return obstacle != null && obstacle != RequestObstacle.NO_LEASE;
     }
 
+    /** Returns whether there is a request that the entity has to start for. */
+    boolean hasRequests() {
+        return arrivedRequests() > 0 || (hasBlockedRequests() && heldRequests() > 0);
+    }
+
+    /** Returns whether an input that the entity has to start for meets the condition. */
+    boolean anyMatch(Predicate<EntityInput> condition) {
+        return (hasBlockedRequests() && heldInputs().anyMatch(condition))
+                || arrivedInputs().anyMatch(condition);
+    }
+
+    void setStoppedBy(@Nullable RequestObstacle obstacle) {
+        stoppedBy = obstacle;
+    }
+
+    /** Returns whether the requests that this release cannot handle still have a rollout to wait for. */
+    boolean isInRollout() {
+        long nowNanos = entities.platform().nanoTime();
+        if (rolloutWait == null) {
+            rolloutWait = new RolloutWait(entities.typeContext().settings().askTimeout(), nowNanos);
+        }
+        return rolloutWait
+                .observe(entities.typeContext().rollout().isWaitingForOtherRelease(), nowNanos)
+                .letsWait(true);
+    }
+
+    /** Removes the requests that {@code tryHandBack} takes, oldest first. Skips them if they were offered before. */
+    void handBack(Predicate<RequestDelivery> tryHandBack) {
+        if (!tryHandBack.equals(offeredTo)) {
+            offeredTo = tryHandBack;
+            removeIf(tryHandBack);
+        }
+    }
+
+    /** Notes that a request is being added, which a hand-back may not have seen. */
+    void onRequestAdded() {
+        offeredTo = null;
+    }
+
+    /** Returns true if the caller has to schedule this object as its own timer message. */
+    boolean tryScheduleTick() {
+        boolean isNeeded = !isTickScheduled && obstacle() != null;
+        isTickScheduled |= isNeeded;
+        return isNeeded;
+    }
+
+    void onTick(boolean areSendersHolding) {
+        isTickScheduled = false;
+        tick(areSendersHolding);
+    }
+
+    /** Returns the charge for the tells that wait for an obstacle, or null if none does. Thread safe; may be stale. */
     @Nullable
-    Backlog backlogIfPresent() {
-        return backlog;
-    }
-
-    /** Returns the charge for the tells in the backlog, or null if there are none. Thread safe; may be stale. */
-    @Nullable
-    WaitingTellCharge blockedTells() {
-        WaitingTellCharge charge = blockedTells;
+    WaitingTellCharge waitingTells() {
+        WaitingTellCharge charge = tellCharge;
         return charge == null || charge.count() == 0 ? null : charge;
     }
 
-    /** Returns the number of requests, apart from the {@link #blockedTells}. Thread safe; the result may be stale. */
-    int requestCount(boolean includesBacklog) {
-        Backlog current = includesBacklog ? backlog : null;
-        return stash.requestCount() + (current == null ? 0 : current.askCount());
+    /** Returns whether tells wait for room. Thread safe; the result may be stale. */
+    boolean hasBlockedTells() {
+        RequestObstacle obstacle = lastObstacle();
+        return obstacle != null && obstacle.isLackOfRoom() && heldTells() > 0;
     }
 
-    /** Returns the estimated size of those requests. Thread safe; the result may be stale. */
-    long bytes(boolean includesBacklog) {
-        return stash.bytes() + (includesBacklog ? chargedBacklogBytes : 0);
-    }
-
-    /** Returns false if a new ask would wait in the backlog and has no room there. Thread safe; may be stale. */
-    boolean hasRoomBehindBlocked(int bytes) {
-        long heldBytes = chargedBacklogBytes;
+    /** Returns false if a new ask would be held and has no room. Thread safe; the result may be stale. */
+    boolean hasRoomToHold(int askBytes) {
+        long heldBytes = chargedAskBytes;
         return heldBytes == 0
-                || heldBytes + bytes <= MIN_BACKLOG_BYTES
-                || entities.budget().hasRoom(MemoryUse.BLOCKED, bytes, heldBytes);
+                || heldBytes + askBytes <= MIN_HELD_ASK_BYTES
+                || entities.budget().hasRoom(MemoryUse.BLOCKED, askBytes, heldBytes);
     }
 
-    void updateBacklogCharge() {
-        if (backlog == null) {
-            releaseBacklogCharge();
-        } else {
-            setBacklogCharge(backlog.askBytes());
-            setTellCharge(backlog.tellCount(), backlog.tellBytes());
+    /** Brings the charges up to date, and returns the size of the requests that count as an ordinary queue. */
+    long updateCharges() {
+        if (heldAskBytes() != chargedAskBytes) {
+            entities.budget().charge(MemoryUse.BLOCKED, heldAskBytes() - chargedAskBytes);
+            chargedAskBytes = heldAskBytes();
         }
-    }
-
-    void releaseBacklogCharge() {
-        setBacklogCharge(0);
-        setTellCharge(0, 0);
-    }
-
-    private void setTellCharge(int count, long bytes) {
-        if (blockedTells == null && count > 0) {
-            blockedTells = new WaitingTellCharge(entities.budget(), entities.counters());
+        stoppedBy = arrivedTells() == 0 ? null : stoppedBy;
+        int count = heldTells() + (stoppedBy == null ? 0 : arrivedTells());
+        if (tellCharge == null && count > 0) {
+            tellCharge = new WaitingTellCharge(entities.budget(), entities.counters());
         }
-        if (blockedTells != null) {
-            entities.addBlockedTells(count - blockedTells.count());
-            blockedTells.update(RequestObstacle.OUTBOX, count, bytes);
+        if (tellCharge != null) {
+            RequestObstacle reason = stoppedBy == null || isAwaitingLease() ? lastObstacle() : stoppedBy;
+            int blockedBefore = tellCharge.blockedCount();
+            int countBefore = tellCharge.count();
+            tellCharge.update(reason, count, heldTellBytes() + (stoppedBy == null ? 0 : arrivedBytes()));
+            entities.addWaitingTells(count - countBefore, tellCharge.blockedCount() - blockedBefore);
         }
-    }
-
-    private void setBacklogCharge(long bytes) {
-        if (bytes != chargedBacklogBytes) {
-            entities.budget().charge(MemoryUse.BLOCKED, bytes - chargedBacklogBytes);
-            chargedBacklogBytes = bytes;
-        }
-    }
-
-    /**
-     * Removes the requests that {@code tryHandBack} takes, oldest first. Skips them if they were offered.
-     *
-     * @param onLeftBacklog receives each one that was blocked, and whether a later request has written
-     */
-    void handBack(Predicate<RequestDelivery> tryHandBack, BiConsumer<RequestDelivery, Boolean> onLeftBacklog) {
-        if (!tryHandBack.equals(offeredTo)) {
-            offeredTo = tryHandBack;
-            if (backlog != null) {
-                backlog.removeIf(tryHandBack, onLeftBacklog);
-            }
-            stash.removeIf(tryHandBack);
-        }
-    }
-
-    /** Removes the requests that {@code tryTake} takes, oldest first. */
-    void removeIf(Predicate<RequestDelivery> tryTake) {
-        if (backlog != null) {
-            backlog.removeIf(tryTake);
-        }
-        stash.removeIf(tryTake);
-    }
-
-    boolean hasRequests() {
-        return stash.requestCount() > 0 || (backlog != null && backlog.size() > 0);
-    }
-
-    /** Returns whether a blocked request is waiting, or a stashed message that meets the condition. */
-    boolean hasWork(Predicate<EntityInput> isWork) {
-        return (backlog != null && !backlog.isFinished()) || stash.anyMatch(isWork);
-    }
-
-    /** Returns whether a message in the backlog or the stash meets the condition. */
-    boolean anyMatch(Predicate<EntityInput> condition) {
-        return (backlog != null && backlog.anyMatch(delivery -> condition.test(new RequestInput(delivery))))
-                || stash.anyMatch(condition);
-    }
-
-    /** Returns whether a request to erase the entity is blocked. */
-    boolean isWaitingToErase() {
-        return backlog != null && backlog.isWaitingToErase();
-    }
-
-    /** Returns false if the stash is full, in which case the caller must refuse the input. */
-    boolean tryStash(EntityInput input) {
-        offeredTo = input.estimatedBytes() > 0 ? null : offeredTo;
-        return stash.offer(input);
-    }
-
-    /** Makes a request whose turn had come the oldest one again. */
-    void putBack(RequestDelivery delivery) {
-        offeredTo = null;
-        if (backlog == null || !backlog.tryPutBack(delivery)) {
-            stash.putBack(new RequestInput(delivery));
-        }
-    }
-
-    /** Keeps a request that has to wait at the head of the backlog. */
-    void block(RequestDelivery delivery, WriteBlockedException blocked) {
-        if (backlog == null) {
-            backlog = new Backlog(entities.typeContext().settings().askTimeout(), mailbox::rejectExpired, nowNanos());
-            backlog.add(delivery, nowNanos());
-            scheduleTick(backlog);
-        } else if (!backlog.isRunning(delivery)) { // It has bypassed the backlog in vain.
-            add(backlog, delivery);
-            return;
-        }
-        String reason = String.valueOf(blocked.getMessage());
-        ReceiverWait wait = blocked.receiverWait();
-        if (wait == null) {
-            backlog.block(reason, blocked.kind(), blocked::canRetry);
-        } else {
-            backlog.blockForReceiver(reason, wait);
-        }
-    }
-
-    /** Queues an ask or a tell behind the blocked request. Returns false if there is none, or it may be bypassed. */
-    boolean tryQueueBehindBlocked(RequestDelivery delivery) {
-        if (backlog == null || backlog.mayBypass(delivery)) {
-            return false;
-        }
-        add(backlog, delivery);
-        return true;
-    }
-
-    private void add(Backlog current, RequestDelivery delivery) {
-        if (!current.add(delivery, nowNanos())) {
-            entities.rejector().rejectOverloaded(delivery, current.size());
-        }
-    }
-
-    /** Lets the backlog's time pass. Returns false for any message other than its tick. */
-    boolean tryTick(Object message, boolean areSendersHolding) {
-        if (backlog == null || message != backlog) {
-            return false;
-        }
-        if (areSendersHolding) {
-            backlog.extendReservations(nowNanos());
-        }
-        backlog.tick(nowNanos());
-        scheduleTick(backlog);
-        return true;
-    }
-
-    /** The backlog is its own tick message, so the ticks of an earlier one are ignored. */
-    private void scheduleTick(Backlog current) {
-        entities.scheduleOnce(Backlog.TICK_INTERVAL, () -> mailbox.tell(current));
-    }
-
-    /** Returns the next request of the backlog that can be handled now, if there is one. */
-    @Nullable
-    RequestDelivery pollBacklog() {
-        if (backlog == null) {
-            return null;
-        }
-        RequestDelivery next = backlog.poll(nowNanos());
-        if (next == null && backlog.isFinished()) {
-            backlog = null;
-        }
-        return next;
-    }
-
-    /** Lets the blocked request be tried again by a new instance. */
-    void unblock() {
-        if (backlog != null) {
-            backlog.unblock();
-        }
-    }
-
-    void excuseStall() {
-        if (backlog != null) {
-            backlog.excuseStall(nowNanos());
-        }
-    }
-
-    void startHandOffGracePeriod(long graceNanos) {
-        if (backlog != null) {
-            backlog.startHandOffGracePeriod(nowNanos() + graceNanos);
-        }
-    }
-
-    /** Passes all messages to {@code action}, in order. The queue must not be used afterward. */
-    void drain(Consumer<EntityInput> action) {
-        if (backlog != null) {
-            backlog.drain().forEach(delivery -> action.accept(new RequestInput(delivery)));
-        }
-        for (EntityInput next = stash.poll(); next != null; next = stash.poll()) {
-            action.accept(next);
-        }
-    }
-
-    private long nowNanos() {
-        return entities.platform().nanoTime();
+        return stoppedBy == null ? arrivedBytes() : 0;
     }
 }

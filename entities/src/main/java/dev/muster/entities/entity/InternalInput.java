@@ -31,8 +31,12 @@ final class InternalInput extends Mailbox.MessageNode {
             mailbox.shard().recentOutcomes().onQueuePassed(outcome);
             return true;
         }
-        return message instanceof WaitingTells
-                || (message instanceof FeatureInput input && input.tryEndOnArrival(mailbox));
+        if (message instanceof InputQueue queue) { // It is its own timer message.
+            queue.onTick(mailbox.shard().areSendersHolding());
+            mailbox.scheduleTick(queue);
+            return true;
+        }
+        return message instanceof FeatureInput input && input.tryEndOnArrival(mailbox);
     }
 
     @Override

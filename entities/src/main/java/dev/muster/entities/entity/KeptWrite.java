@@ -33,7 +33,7 @@ final class KeptWrite {
     boolean tryRetryLater(Throwable cause) {
         boolean holdsUpMove = mailbox.shard().isStopping()
                 && !mailbox.shard().servesOnlyRequests()
-                && new ActivationConditions(mailbox).isPastStopDeadline();
+                && mailbox.shard().isPastStopDeadline();
         if (isGivenUp || attempts >= MAX_ATTEMPTS || holdsUpMove) {
             return false;
         }
@@ -44,6 +44,10 @@ final class KeptWrite {
     private void retry(Throwable cause) {
         if (!mailbox.entities().hasLease()) {
             reportFailure(cause);
+            return;
+        }
+        if (versionBefore == EntityStorage.UNKNOWN_VERSION) { // Such a write is kept only until it reaches the store.
+            write.run();
             return;
         }
         storage.rewindTo(versionBefore, isUnchanged -> {

@@ -59,6 +59,7 @@ public final class LocalEntities {
     private final TypeStorage storage;
     private final MemoryBudget budget;
     private final LateAsks lateAsks;
+    private final BackPressure backPressure;
     private final BooleanSupplier hasLease;
     private final String nodeAddress;
     private final EntityTypeObserver observer;
@@ -118,12 +119,14 @@ public final class LocalEntities {
         this.storage = typeContext.createStorage();
         this.budget = budget;
         this.lateAsks = new LateAsks(executor, platform::nanoTime);
+        this.backPressure = new BackPressure(platform, budget);
         this.hasLease = hasLease;
         this.counters = ShardingStats.of(system);
         this.maxQueuedRequests =
                 Math.max(DEFAULT_MAX_QUEUED_REQUESTS, typeContext.settings().heldMessages());
         this.restartTracker = new RestartTracker(typeContext.settings().restartBackoff());
-        this.rejector = new RequestRejector(counters, restartTracker, platform);
+        this.rejector = new RequestRejector(
+                counters, restartTracker, platform, typeContext.settings().askTimeout());
         this.repeatedFailures = new RepeatedFailures(
                 platform::nanoTime,
                 task -> platform.scheduleAsHeartbeat(() -> scheduleOnce(RepeatedFailures.INTERVAL, task)));
@@ -141,13 +144,16 @@ public final class LocalEntities {
     /** Returns whether a request, which may still be encoded, is declared to be a read. */
     boolean isQuery(Object request) {
         ProcessType process = typeContext.protocol().process();
-        if (process == null && declaredQueries.isEmpty()) {
+        Set<String> registered = typeContext.protocol().queryNames();
+        if (process == null && declaredQueries.isEmpty() && registered.isEmpty()) {
             return false;
         }
         String name = request instanceof EncodedValue encoded
                 ? EntitySchema.stripVersion(encoded.name())
                 : WireNames.nameOf(request.getClass());
-        return declaredQueries.contains(name) || (process != null && process.isQuery(name));
+        return registered.contains(name)
+                || declaredQueries.contains(name)
+                || (process != null && process.isQuery(name));
     }
 
     public Platform platform() {
@@ -178,17 +184,17 @@ public final class LocalEntities {
         return blockedTells.get() > 0;
     }
 
-    void addBlockedTells(int change) {
+    void addWaitingTells(int change, int changeOfBlocked) {
         if (change != 0) {
-            blockedTells.addAndGet(change);
             waitingTells.addAndGet(change);
+        }
+        if (changeOfBlocked != 0) {
+            blockedTells.addAndGet(changeOfBlocked);
         }
     }
 
-    void addWaitingTells(int change) {
-        if (change != 0) {
-            waitingTells.addAndGet(change);
-        }
+    BackPressure backPressure() {
+        return backPressure;
     }
 
     LateAsks lateAsks() {

@@ -56,9 +56,6 @@ public abstract class MeteredMailbox extends MailboxRunner {
     /** Null while no message is waiting. */
     private @Nullable InputQueue queue;
 
-    /** Null while no tell waits for a lease, the store or a rollout. */
-    private @Nullable WaitingTells waitingTells;
-
     /** Null until the entity has handled a request while its type was overloaded. */
     private LateAsks.@Nullable ServiceTime serviceTime;
 
@@ -110,9 +107,9 @@ public abstract class MeteredMailbox extends MailboxRunner {
         long heldBytes = takenBytes + writeBytes + (top == null ? 0 : top.stackedBytes());
         InputQueue waiting = queue;
         if (waiting != null) {
-            // A stored message passes the backlog, and may be what it is waiting for.
-            waitingRequests += waiting.requestCount(delivery.isFromCaller());
-            heldBytes += waiting.bytes(delivery.isFromCaller());
+            // A stored message passes the held requests, and may be what they are waiting for.
+            waitingRequests += waiting.arrivedRequests() + (delivery.isFromCaller() ? waiting.heldAsks() : 0);
+            heldBytes += waiting.arrivedBytes() + (delivery.isFromCaller() ? waiting.heldAskBytes() : 0);
         }
         int bytes = delivery.estimatedBytes();
         if (waitingRequests == 0 && bytes <= SMALL_REQUEST_BYTES) {
@@ -122,13 +119,13 @@ public abstract class MeteredMailbox extends MailboxRunner {
             return Admission.ENTITY_FULL;
         }
         MemoryBudget budget = entities.budget();
-        if (waiting != null && delivery.isFromCaller() && !delivery.isTell() && !waiting.hasRoomBehindBlocked(bytes)) {
+        if (waiting != null && delivery.isFromCaller() && !delivery.isTell() && !waiting.hasRoomToHold(bytes)) {
             return Admission.ENTITY_FULL;
         }
         boolean mustCheck = heldBytes > SHORT_QUEUE_BYTES
                 || delivery.request() instanceof EncodedValue
                 || blocksOf(heldBytes + bytes) != blocksOf(heldBytes);
-        // Requests can be admitted before the first of them blocks, so the backlogs also need a limit as a whole.
+        // Requests can be admitted before the first of them blocks, so the held asks also need a limit as a whole.
         if (mustCheck && delivery.isFromCaller() && budget.usedBytes(MemoryUse.BLOCKED) > budget.limitBytes() / 4 * 3) {
             return Admission.QUEUES_FULL;
         }
@@ -149,22 +146,17 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     /** Returns false if a tell would join waiting ones, and has no room there. Thread safe; may be stale. */
     public final boolean hasRoomToWait(RequestDelivery tell) {
-        WaitingTells tells = waitingTells;
-        WaitingTellCharge charge = tells == null || tells.charge().count() == 0 ? blockedTells() : tells.charge();
-        if (charge == null) {
+        InputQueue waiting = queue;
+        WaitingTellCharge charge = waiting == null ? null : waiting.waitingTells();
+        if (waiting == null || charge == null) {
             return true;
         }
-        if (blockedTells() != null && !isBelowLargestShare()) {
-            return false; // The tells in the stash will join the backlog too.
+        if (waiting.hasBlockedTells() && !isBelowLargestShare()) {
+            return false; // The tells that have arrived will be held too.
         }
         MessageNode top = peek();
         return waitingRequests() < entities.maxQueuedRequests()
                 && charge.hasRoomFor(tell.estimatedBytes() + takenBytes + (top == null ? 0 : top.stackedBytes()));
-    }
-
-    private @Nullable WaitingTellCharge blockedTells() {
-        InputQueue waiting = queue;
-        return waiting == null ? null : waiting.blockedTells();
     }
 
     /** Returns whether the entity holds less than it could on an otherwise idle node. Thread safe; may be stale. */
@@ -184,46 +176,41 @@ public abstract class MeteredMailbox extends MailboxRunner {
     @SuppressWarnings("ReferenceEquality") // A mailbox has no other identity.
     public final boolean mayPassOn(RequestDelivery tell, @Nullable MeteredMailbox receiver) {
         MemoryBudget budget = entities.budget();
+        InputQueue waiting = queue;
         if (receiver == this) {
-            Backlog backlog = backlogIfPresent();
-            return backlog != null
-                    && backlog.firstSender() == SenderHash.of(tell)
+            return waiting != null
+                    && waiting.firstSender() == SenderHash.of(tell)
                     && heldBytes() < budget.limitBytes() / 16 * 7
                     && budget.mayOverdraw(tell.estimatedBytes());
         }
         long receiverBytes = receiver == null ? 0 : receiver.heldBytes();
-        return blockedTells() != null
+        return waiting != null
+                && waiting.hasBlockedTells()
                 && receiverBytes <= Math.min(heldBytes(), budget.limitBytes() / 2)
                 && budget.mayOverdraw(tell.estimatedBytes());
     }
 
     /** Returns the wait for a receiver that blocks this entity's tells, or null. Thread safe; may be stale. */
     public final @Nullable ReceiverWait receiverWait() {
-        Backlog backlog = backlogIfPresent();
-        return backlog == null ? null : backlog.receiverWait();
+        InputQueue waiting = queue;
+        return waiting == null ? null : waiting.receiverWait();
     }
 
     private long heldBytes() {
         MessageNode top = peek();
         InputQueue waiting = queue;
-        long heldBytes =
-                takenBytes + (top == null ? 0 : top.stackedBytes()) + (waiting == null ? 0 : waiting.bytes(true));
-        WaitingTells tells = waitingTells;
-        WaitingTellCharge blocked = blockedTells();
-        return heldBytes + (tells == null ? 0 : tells.heldBytes()) + (blocked == null ? 0 : blocked.bytes());
+        return takenBytes
+                + (top == null ? 0 : top.stackedBytes())
+                + (waiting == null ? 0 : waiting.arrivedBytes() + waiting.heldAskBytes() + waiting.heldTellBytes());
     }
 
     /** Thread safe; the result may be stale. */
     public final int waitingRequests() {
         MessageNode top = peek();
         InputQueue waiting = queue;
-        WaitingTells tells = waitingTells;
-        WaitingTellCharge blocked = blockedTells();
         return takenRequests
-                + (blocked == null ? 0 : blocked.count())
-                + (tells == null ? 0 : tells.heldCount())
                 + (top == null ? 0 : top.stackedRequests())
-                + (waiting == null ? 0 : waiting.requestCount(true));
+                + (waiting == null ? 0 : waiting.arrivedRequests() + waiting.heldAsks() + waiting.heldTells());
     }
 
     /** Returns false, and fails the request, if it is an ask that is too late or has no room for its reply. */
@@ -283,19 +270,15 @@ public abstract class MeteredMailbox extends MailboxRunner {
         }
     }
 
-    /** Brings the charges up to date with what the runner still holds. */
+    /** Brings the charges up to date with what the runner still holds, and drops a queue that is empty. */
     final void updateCharge() {
-        if (waitingTells != null && !waitingTells.afterMessage()) {
-            waitingTells = null;
-        }
-        boolean isStashWaiting = waitingTells != null && waitingTells.countsStash();
-        int blocks = blocksOf(takenBytes + writeBytes + (queue == null || isStashWaiting ? 0 : queue.bytes(false)));
+        int blocks = blocksOf(takenBytes + writeBytes + (queue == null ? 0 : queue.updateCharges()));
         if (blocks != chargedBlocks) {
             chargeBlocks(blocks - chargedBlocks);
             chargedBlocks = blocks;
         }
-        if (queue != null) {
-            queue.updateBacklogCharge();
+        if (queue != null && queue.isEmpty()) {
+            queue = null;
         }
     }
 
@@ -317,12 +300,6 @@ public abstract class MeteredMailbox extends MailboxRunner {
         takenBytes -= delivery.estimatedBytes();
     }
 
-    /** Undoes {@link #onRequestReceived} for a request that will be received again. */
-    final void onRequestHeld(RequestDelivery delivery) {
-        takenRequests++;
-        takenBytes += delivery.estimatedBytes();
-    }
-
     private int blocksOf(long bytes) {
         return (int) ((bytes + roundingOffset) >> BLOCK_BITS);
     }
@@ -333,44 +310,14 @@ public abstract class MeteredMailbox extends MailboxRunner {
         }
     }
 
-    final @Nullable WaitingTells waitingTellsIfPresent() {
-        return waitingTells;
-    }
-
-    final WaitingTells getOrCreateWaitingTells() {
-        if (waitingTells == null) {
-            waitingTells = newWaitingTells();
-        }
-        return waitingTells;
-    }
-
-    abstract WaitingTells newWaitingTells();
-
-    /** Fails a request that has waited in vain. */
-    abstract void rejectExpired(RequestDelivery delivery, String text);
-
     final @Nullable InputQueue queueIfPresent() {
         return queue;
     }
 
-    final @Nullable Backlog backlogIfPresent() {
-        InputQueue waiting = queue;
-        return waiting == null ? null : waiting.backlogIfPresent();
-    }
-
     final InputQueue getOrCreateQueue() {
         if (queue == null) {
-            queue = new InputQueue(this, entities);
+            queue = new InputQueue(entities);
         }
         return queue;
-    }
-
-    final @Nullable InputQueue removeQueue() {
-        InputQueue removed = queue;
-        queue = null;
-        if (removed != null) {
-            removed.releaseBacklogCharge();
-        }
-        return removed;
     }
 }

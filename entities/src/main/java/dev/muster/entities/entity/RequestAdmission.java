@@ -17,6 +17,7 @@ import dev.muster.entities.keyed.KeyedRequestId;
 import dev.muster.entities.keyed.KeyedRequests;
 import dev.muster.entities.keyed.ParkedRequest;
 import dev.muster.entities.keyed.UnstoredReplies;
+import dev.muster.entities.queue.Blocker;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.entityapi.codec.WireNames;
@@ -60,7 +61,9 @@ public final class RequestAdmission {
      */
     void handle(RequestDelivery delivery, EntityInstance instance) {
         if (!instance.mailbox().hasLease()) {
-            instance.mailbox().holdOrRefuse(delivery);
+            if (!tryDeferBehindGroup(delivery, instance)) {
+                instance.mailbox().holdOrRefuse(delivery);
+            }
             return;
         }
         if (delivery.key() instanceof SettlementQueryKey key) {
@@ -89,24 +92,24 @@ public final class RequestAdmission {
         }
         Object request = delivery.request() instanceof EncodedValue encoded
                         && !(delivery.key() instanceof WatchKey && encoded.equals(WatchKey.NO_QUERY))
-                ? decodeOrReject(delivery, encoded, instance.mailbox())
+                ? decodeOrReject(delivery, encoded, instance)
                 : delivery.request();
         if (request == null) {
             return;
         }
         if (delivery.key() instanceof WatchKey key) {
             instance.submit(new Poll(delivery, key, request));
-        } else if (tryPostponeForNewerField(delivery, instance.mailbox())) {
+        } else if (tryPostponeForNewerField(delivery, instance)) {
             return;
         } else if (delivery.isFromCaller()) { // The check comes first, so that a refused caller gets no stored reply.
             if ((delivery.purpose().equals(RequestDelivery.Purpose.SUPERVISION)
                             || passesCheck(delivery, request, instance))
                     && (delivery.key() == null || admitKeyed(delivery, request, instance, overloadReason))) {
-                newTurn(delivery, request, instance).handle(request);
+                runUnlessBlocked(delivery, request, instance);
             }
         } else if (admitKeyed(delivery, request, instance, overloadReason)
                 && (followsAcceptedRequest(delivery, instance) || passesCheck(delivery, request, instance))) {
-            newTurn(delivery, request, instance).handle(request);
+            runUnlessBlocked(delivery, request, instance);
         }
     }
 
@@ -117,11 +120,56 @@ public final class RequestAdmission {
             return;
         }
         Object request = delivery.request() instanceof EncodedValue encoded
-                ? decodeOrReject(delivery, encoded, instance.mailbox())
+                ? decodeOrReject(delivery, encoded, instance)
                 : delivery.request();
         if (request != null) {
             newTurn(delivery, request, instance).handle(request);
         }
+    }
+
+    private void runUnlessBlocked(RequestDelivery delivery, Object request, EntityInstance instance) {
+        EntityMailbox mailbox = instance.mailbox();
+        BackPressure backPressure = mailbox.entities().backPressure();
+        InputQueue queue = mailbox.queueIfPresent();
+        RequestTurn turn = newTurn(delivery, request, instance);
+        if (!delivery.isFromCaller() && backPressure.isThrottled(turn.requestType(), instance.trackerIfPresent())) {
+            // Its sender sends nothing else to this entity until then.
+            delivery.replyTo().requestRetry(delivery, delivery.label() + " cannot do this yet: its outbox is full");
+            return;
+        }
+        Blocker blocker = delivery.isFromCaller()
+                ? backPressure.findBlocker(
+                        delivery, turn.requestType(), instance.behavior(), instance.trackerIfPresent(), queue)
+                : null;
+        if (blocker == null) {
+            if (queue != null && queue.obstacle() != null && delivery.isFromCaller() && !mailbox.isQuery(delivery)) {
+                queue.onHandlerStarting(delivery);
+            }
+            turn.handle(request);
+        } else if (!instance.behavior().environment().waitsForOutbox()) {
+            delivery.replyTo()
+                    .fail(ReplyStatus.NOT_OWNER, delivery.label() + " cannot do this yet: " + blocker.reason());
+        } else if (!tryDeferBehindGroup(delivery, instance)) {
+            mailbox.block(delivery, blocker);
+        }
+    }
+
+    /** This release will never read the request, so it waits until its shard moves or the other release has gone. */
+    private static void awaitRelease(
+            RequestDelivery delivery, ReleaseMismatchException reason, EntityInstance instance) {
+        if (!tryDeferBehindGroup(delivery, instance)) {
+            instance.mailbox().awaitRelease(delivery, reason, () -> false);
+        }
+    }
+
+    /** A request is held only after the group before it has committed, because a failure queues the group again. */
+    private static boolean tryDeferBehindGroup(RequestDelivery delivery, EntityInstance instance) {
+        boolean isCollecting = instance.turns().isCollecting();
+        if (isCollecting) {
+            instance.turns().closeGroup();
+            instance.mailbox().putBack(delivery);
+        }
+        return isCollecting;
     }
 
     private RequestTurn newTurn(RequestDelivery delivery, Object request, EntityInstance instance) {
@@ -274,18 +322,18 @@ public final class RequestAdmission {
         delivery.replyTo().fail(ReplyStatus.OVERLOADED, reason);
     }
 
-    private @Nullable Object decodeOrReject(RequestDelivery delivery, EncodedValue encoded, EntityMailbox mailbox) {
+    private @Nullable Object decodeOrReject(RequestDelivery delivery, EncodedValue encoded, EntityInstance instance) {
         try {
             return typeContext.protocol().decodeRequest(encoded);
         } catch (ReleaseMismatchException unknown) {
-            mailbox.postponeForRollout(delivery, unknown, true);
+            awaitRelease(delivery, unknown, instance);
         } catch (UnserializableMessage malformed) {
             // The request passed the validation of another release, which may be able to handle it.
             if (typeContext.rollout().isInProgress()) {
-                mailbox.postponeForRollout(
+                awaitRelease(
                         delivery,
                         new ReleaseMismatchException(RequestRejector.describeFailure(malformed), malformed),
-                        true);
+                        instance);
             } else {
                 rejectUndecodable(delivery, RequestRejector.describeFailure(malformed));
             }
@@ -297,7 +345,7 @@ public final class RequestAdmission {
         return null;
     }
 
-    private boolean tryPostponeForNewerField(RequestDelivery delivery, EntityMailbox mailbox) {
+    private boolean tryPostponeForNewerField(RequestDelivery delivery, EntityInstance instance) {
         try {
             typeContext
                     .rollout()
@@ -305,7 +353,7 @@ public final class RequestAdmission {
                     .requireKnownFields(typeContext.protocol(), delivery.entityId(), delivery.request());
             return false;
         } catch (ReleaseMismatchException unknown) {
-            mailbox.postponeForRollout(delivery, unknown, true);
+            awaitRelease(delivery, unknown, instance);
             return true;
         } catch (UnserializableMessage unencodable) {
             rejectUndecodable(delivery, RequestRejector.describeFailure(unencodable));

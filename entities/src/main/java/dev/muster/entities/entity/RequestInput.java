@@ -55,11 +55,6 @@ final class RequestInput extends Mailbox.MessageNode {
         return delivery.sender() != null;
     }
 
-    @Override
-    public boolean isAwaited() {
-        return !delivery.replyTo().isOneWay();
-    }
-
     /** Answers a copy of a request that has an outcome, or lets a request follow those that are held or handed back. */
     @Override
     public boolean tryEndOnArrival(EntityMailbox mailbox) {
@@ -79,8 +74,8 @@ final class RequestInput extends Mailbox.MessageNode {
     }
 
     @Override
-    public boolean offerTo(Predicate<RequestDelivery> tryTake) {
-        return tryTake.test(delivery);
+    public RequestDelivery request() {
+        return delivery;
     }
 
     @Override
@@ -139,7 +134,7 @@ final class RequestInput extends Mailbox.MessageNode {
             return true;
         }
         InputQueue queue = mailbox.queueIfPresent();
-        return !(queue != null && delivery.isFromCaller() && queue.tryQueueBehindBlocked(delivery))
+        return !(queue != null && queue.obstacle() != null && queue.tryHold(this, mailbox.isQuery(delivery)))
                 && mailbox.tryStart(delivery);
     }
 
@@ -162,8 +157,7 @@ final class RequestInput extends Mailbox.MessageNode {
         }
         switch (refusal) {
             case STASH_FULL ->
-                rejector.rejectOverloaded(
-                        delivery, mailbox.getOrCreateQueue().stash().requestCount());
+                rejector.rejectOverloaded(delivery, mailbox.getOrCreateQueue().arrivedRequests());
             case STOPPED -> rejector.rejectStopped(delivery);
             case STORE_FAILED -> rejector.rejectBehindFailedWrite(delivery, Objects.requireNonNull(cause));
             case BACKING_OFF -> refuseDuringBackoff(mailbox);
@@ -192,7 +186,7 @@ final class RequestInput extends Mailbox.MessageNode {
         rollout.unreadValues().reportStopped(mailbox.entityId());
         if (mailbox.letsWait(RequestObstacle.ROLLOUT, delivery)) {
             awaitRestart(mailbox);
-            mailbox.getOrCreateWaitingTells().onStopped(RequestObstacle.ROLLOUT);
+            mailbox.getOrCreateQueue().setStoppedBy(RequestObstacle.ROLLOUT);
         } else {
             entities.rejector().rejectUnread(delivery, reason, rollout.hasOtherMembers());
         }
@@ -217,7 +211,7 @@ final class RequestInput extends Mailbox.MessageNode {
     void awaitRestart(EntityMailbox mailbox) {
         mailbox.stashOrRefuse(this);
         if (!(delivery.replyTo() instanceof ActivationTell)) {
-            mailbox.getOrCreateQueue().stash().markBackedOff();
+            mailbox.getOrCreateQueue().markBackedOff();
         }
     }
 }

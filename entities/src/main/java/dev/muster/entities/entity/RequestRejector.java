@@ -1,10 +1,12 @@
 package dev.muster.entities.entity;
 
 import dev.muster.entities.foundation.request.Admission;
+import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.ReplyStatus;
 import dev.muster.entities.foundation.request.ReplyTo;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.queue.RequestQueue;
 import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.membership.log.LogQuota;
 import dev.muster.membership.log.OneLineLogger;
@@ -20,7 +22,7 @@ import org.slf4j.Logger;
  * Fails and counts the requests that never reach an entity's handler, and reports the rejections that reach no caller.
  * There is one for each entity type; thread safe.
  */
-public final class RequestRejector {
+public final class RequestRejector implements RequestQueue.Owner {
     private static final Logger LOG = OneLineLogger.of(RequestRejector.class);
 
     private static final long DROP_LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
@@ -32,13 +34,15 @@ public final class RequestRejector {
     private final ShardingStats counters;
     private final RestartTracker restartTracker;
     private final Platform platform;
+    private final Duration askTimeout;
     private final AtomicLong nextDropLogNanos;
     private final AtomicLong nextWaitLogNanos;
     private final AtomicLong nextRefusalLogNanos;
     private final AtomicLong nextUnreadLogNanos;
     private final LogQuota rejectionLog = new LogQuota();
 
-    RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform) {
+    RequestRejector(ShardingStats counters, RestartTracker restartTracker, Platform platform, Duration askTimeout) {
+        this.askTimeout = askTimeout;
         this.platform = platform;
         this.nextDropLogNanos = new AtomicLong(platform.nanoTime());
         this.nextWaitLogNanos = new AtomicLong(platform.nanoTime());
@@ -48,12 +52,17 @@ public final class RequestRejector {
         this.restartTracker = restartTracker;
     }
 
-    /** Rejects a request that some release cannot read, or whose result it could not. */
+    /** Rejects a request that needs another release, and that does not wait for it here. */
     void rejectForRelease(RequestDelivery delivery, RuntimeException reason) {
         if (delivery.isTell()) {
-            dropTell(delivery.label() + " cannot do this, and no rollout is in progress: " + reason.getMessage());
+            dropTell(delivery.label() + " cannot do this, and has no rollout to wait for: " + reason.getMessage());
+            return;
+        }
+        String text = delivery.label() + " cannot do this yet: " + reportWaitForRelease(delivery, reason);
+        if (delivery.isFromCaller()) {
+            delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text + "; nothing was stored");
         } else {
-            delivery.replyTo().requestRetry(delivery, reportWaitForRelease(delivery, reason));
+            delivery.replyTo().requestRetry(delivery, text);
         }
     }
 
@@ -62,11 +71,11 @@ public final class RequestRejector {
         String text = delivery.label() + " cannot do this yet: " + reason.getMessage();
         if (isLogDue(nextRefusalLogNanos)) { // An outside caller gets no details.
             LOG.info(
-                    "A request is refused until the rollout has ended and muster.keep-rollback is off (logged at"
+                    "A request is refused until the rollout has ended (logged at"
                             + " most once a minute for each type): [{}]",
                     text);
         }
-        return text + "; probably a new release is being rolled out";
+        return reason.getMessage() + "; probably a new release is being rolled out";
     }
 
     /** Rejects a request to an entity whose data needs a newer release. If one may be running, the sender retries. */
@@ -98,13 +107,31 @@ public final class RequestRejector {
         }
     }
 
-    /** Fails a request that leaves the {@link Backlog} unhandled. */
-    void rejectExpired(RequestDelivery delivery, String text) {
-        if (!delivery.replyTo().isOneWay()) {
-            delivery.replyTo().fail(ReplyStatus.NOT_OWNER, text);
+    @Override
+    public long nanoTime() {
+        return platform.nanoTime();
+    }
+
+    @Override
+    public Duration askTimeout() {
+        return askTimeout;
+    }
+
+    @Override
+    public void onRefused(RequestDelivery request, RequestQueue.Refusal refusal, String text) {
+        if (request.isTell()) {
+            dropTell(text);
             return;
         }
-        dropTell(text);
+        switch (refusal) {
+            case UNAVAILABLE -> request.replyTo().fail(ReplyStatus.NOT_OWNER, text);
+            case POSITION_RESERVED -> request.replyTo().replyEncoded(FailureCodec.positionReserved(text));
+            case OVERTAKEN -> request.replyTo().replyEncoded(FailureCodec.overtaken(text));
+            case FULL -> {
+                counters.overloads.increment();
+                reject(request, ReplyStatus.OVERLOADED, text);
+            }
+        }
     }
 
     /** Counts and logs the loss of an accepted tell. */

@@ -25,7 +25,6 @@ public final class ShardContext {
     private final RequestAdmission admission;
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
-    private final PostponedAsks postponedAsks;
     private final UnreadableEntities unreadableEntities;
     private volatile Consumer<Object> wakeupSchedule = this::tellOwner;
 
@@ -50,7 +49,7 @@ public final class ShardContext {
         this.recentOutcomes =
                 new RecentOutcomes(new KeyedRequests(entities.typeContext().protocol()), entities::scheduleOnce);
         this.unstoredReplies = new UnstoredReplies(entities::scheduleOnce);
-        this.postponedAsks = new PostponedAsks(entities);
+
         this.unreadableEntities = new UnreadableEntities(entities.typeContext());
     }
 
@@ -86,10 +85,6 @@ public final class ShardContext {
 
     public UnstoredReplies unstoredReplies() {
         return unstoredReplies;
-    }
-
-    public PostponedAsks postponedAsks() {
-        return postponedAsks;
     }
 
     public UnreadableEntities unreadableEntities() {
@@ -153,6 +148,11 @@ public final class ShardContext {
     /** Returns whether the shard has stopped, in which case its entities must do nothing more. */
     public boolean isStopped() {
         return isStopped;
+    }
+
+    public boolean isPastStopDeadline() {
+        return stoppingForNanos()
+                >= entities.typeContext().settings().stopDeadline().toNanos();
     }
 
     /** Returns the time since {@link #markStopping}. */

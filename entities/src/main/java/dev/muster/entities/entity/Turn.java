@@ -1,10 +1,7 @@
 package dev.muster.entities.entity;
 
 import dev.muster.entities.behavior.BehaviorOutput;
-import dev.muster.entities.behavior.SentAsks;
 import dev.muster.entities.behavior.SideEffectCollector.InputSource;
-import dev.muster.entities.behavior.WriteBlockedException;
-import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
 import dev.muster.entities.foundation.observation.ObservedActivity;
 import dev.muster.entities.foundation.request.ReplyTo;
@@ -13,25 +10,16 @@ import dev.muster.entities.keyed.KeyedRequestId;
 import dev.muster.entities.storage.EntityStorage;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.sharding.RequestContext;
-import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One input of an entity, from its handler until its reply. It holds what belongs to that input alone: its span and
- * context, the handler's outputs and their encoded write. A subclass decides what happens to its kind of input when the turn fails
- * or has to wait. Not thread safe.
+ * context, the handler's outputs and their encoded write. A subclass decides what happens to its kind of input when the turn
+ * fails. Whether an input has to wait is decided before its turn. Not thread safe.
  */
 public class Turn {
-    /** The delay before an input is tried again when its result cannot be stored yet. A rollout takes minutes. */
-    private static final Duration ROLLOUT_DELAY = Duration.ofSeconds(5);
-
-    private static final Duration BLOCKED_DELAY = Duration.ofMillis(500);
-
-    /** Only ends the wait for an input that never comes back, such as a reminder that has been canceled. */
-    private static final Duration MAX_RERUN_DELAY = Duration.ofDays(1);
 
     private final EntityInstance instance;
     private final @Nullable Object input;
@@ -44,7 +32,6 @@ public class Turn {
     private @Nullable Class<?> handledType;
     private boolean isEnded;
     private boolean hasActedOutside;
-    private @Nullable SentAsks sentAsks;
 
     /** Creates a turn. Its input is null if it only runs a callback or stores delivery state. */
     public Turn(EntityInstance instance, @Nullable Object input) {
@@ -70,39 +57,6 @@ public class Turn {
         return false;
     }
 
-    /** An erasure waits for outgoing messages, so a pending write that only sends loses nothing to it. */
-    final boolean addsErasableData() {
-        return !(effect() instanceof BehaviorOutput.StoreDeliveryState)
-                && (!(effect() instanceof BehaviorOutput.Persist persist
-                                && persist.events().isEmpty())
-                        || instance.behavior().pendingDeliveryEntries().stream()
-                                .anyMatch(DeliveryEntry.Reminder.class::isInstance));
-    }
-
-    /** Returns whether the input is an ask that is tried ahead of a blocked tell, so that it must not write. */
-    final boolean isPassing() {
-        Backlog backlog = instance.mailbox().backlogIfPresent();
-        return backlog != null && backlog.isPassing(input);
-    }
-
-    /**
-     * Returns whether the input has to wait while the outbox is full. A tell that cannot move with its stopping shard
-     * does not, because it would be lost, whereas its messages can wait in the store.
-     */
-    final boolean waitsForRoom() {
-        Backlog backlog = instance.mailbox().backlogIfPresent();
-        return isFromCaller()
-                && !isCallbackToFullOutbox()
-                && !(backlog != null
-                        && replyTo().isOneWay()
-                        && backlog.isOverdue(instance.mailbox().platform().nanoTime()));
-    }
-
-    /** Returns whether the input is an ask from a receiver of the outbox, which may need its reply to make room. */
-    boolean isCallbackToFullOutbox() {
-        return false;
-    }
-
     public ReplyTo replyTo() {
         return ReplyTo.IGNORE;
     }
@@ -123,6 +77,7 @@ public class Turn {
 
     /** Adopts the context of the input, unless a process handles it in its own. The class is null for a callback. */
     final void enterContext(@Nullable Class<?> request, RequestContext ofInput) {
+        handledType = request;
         context = instance.behavior().handlers().chooseContext(request, ofInput);
         instance.behavior().setServingSender(false);
     }
@@ -133,8 +88,7 @@ public class Turn {
     }
 
     final <T extends @Nullable Object> T runInContext(Supplier<T> userCode) {
-        Backlog backlog = instance.mailbox().backlogIfPresent();
-        instance.behavior().sideEffects().setInputSource(inputSource(), backlog == null || !backlog.isShedding(input));
+        instance.behavior().sideEffects().setInputSource(inputSource());
         return instance.mailbox().runInContext(context, userCode);
     }
 
@@ -144,86 +98,34 @@ public class Turn {
 
     /** Runs a handler inside a new timer and span, which stay open until the turn has ended. */
     public final <T> T runHandler(Class<?> request, String trace, RequestContext ofInput, Supplier<T> userCode) {
-        handledType = request;
         enterContext(request, ofInput);
         EntityMailbox mailbox = instance.mailbox();
         observe(mailbox.entities().observer().startHandling(mailbox.entityId(), request, trace));
-        resumeAsks();
         T result = runInScope(userCode);
         onHandlerReturned();
         return result;
     }
 
-    /** Passes the asks of the handler's earlier runs to this one. */
-    final void resumeAsks() {
-        instance.behavior()
-                .sideEffects()
-                .resumeAsks(instance.mailbox().shard().postponedAsks().take(this));
-    }
-
-    /** Returns a value that is equal in all turns of this input, or null if its handler never runs again. */
-    protected @Nullable Object rerunId() {
-        return null;
-    }
-
-    /** Returns the {@link #rerunId} of an input that is not the same as an equal one. */
-    protected static Object identityOf(Object input) {
-        return new Identity(input);
-    }
-
-    private record Identity(Object of) {
-        @Override
-        @SuppressWarnings("ReferenceEquality") // That is its purpose.
-        public boolean equals(@Nullable Object other) {
-            return other instanceof Identity that && of == that.of;
-        }
-
-        @Override
-        public int hashCode() {
-            return System.identityHashCode(of);
-        }
-    }
-
-    /** Returns the time within which the input comes back, if it does. */
-    Duration maxRerunDelay() {
-        return MAX_RERUN_DELAY;
-    }
-
-    /** Returns whether the handler has sent an ask that may have taken effect. */
-    final boolean hasSentAsk() {
-        return sentAsks != null && sentAsks.mayHaveEffect();
-    }
-
-    /** Returns whether the handler's outside work consists of more than asks that have only read. */
-    final boolean mayHaveOutsideEffect() {
-        return hasActedOutside && (sentAsks == null || hasSentAsk());
-    }
-
-    /** Is called when the outputs are given up and the handler may run again; see {@link SentAsks}. */
-    final void keepSentAsks() {
-        if (sentAsks != null && hasSentAsk()) {
-            instance.mailbox().shard().postponedAsks().keep(this, sentAsks);
-        }
-    }
-
-    /** Returns the encoded {@link SentAsks} of a run on an earlier owner, or an empty text. */
-    String asksOfEarlierOwner() {
-        return "";
-    }
-
     final void onHandlerReturned() {
-        sentAsks = instance.behavior().sideEffects().takeSentAsks();
         hasActedOutside = instance.behavior().sideEffects().hasActedOutside();
     }
 
-    /** Returns whether the handler has started work that discarding its outputs would not undo. */
+    /** Returns whether the handler has started work that a failed write would not undo. */
     protected final boolean hasActedOutside() {
         return hasActedOutside;
     }
 
-    /** Returns whether a restart after a failed write would lose the input, or repeat the work of its handler. */
-    protected boolean needsKeptWrite() {
+    /**
+     * Returns whether a failed attempt would lose the input, or repeat the outside work of its handler. The result then
+     * waits as it is, for the node lease or as a {@link KeptWrite}.
+     */
+    protected boolean keepsResult() {
         return hasActedOutside;
+    }
+
+    /** Returns the class by which back-pressure recognizes the input, or null if no handler has run. */
+    final @Nullable Class<?> handledType() {
+        return handledType;
     }
 
     /**
@@ -236,14 +138,7 @@ public class Turn {
         instance.turns().run(this);
     }
 
-    /** Postpones the input without running its handler. Like a blocked write, it ends any group. */
-    final void block(RuntimeException reason) {
-        setOutputs(List.of(new BehaviorOutput.Fail(reason)));
-        encodingFailure = reason;
-        instance.turns().run(this);
-    }
-
-    /** Undoes the handler instead. */
+    /** Undoes a handler of an erased entity that is only being read, whose write would bring it back. */
     public final void discardEffects() {
         instance.turns().discardEffects(this);
     }
@@ -270,7 +165,7 @@ public class Turn {
 
     /** Returns whether a failure of this turn restarts the entity at once, and does not extend its failure streak. */
     protected boolean skipsBackoff() {
-        return isStoredWork();
+        return isStoredWork() || (isFromCaller() && encodingFailure instanceof ReleaseMismatchException);
     }
 
     /** Returns whether the failure that the turn has just had requires a restart. */
@@ -287,30 +182,8 @@ public class Turn {
     /** Follows {@link #onFailed} if the store was the cause. */
     protected void onWriteFailed(String description, Throwable cause) {}
 
-    /** Returns whether the handler's outputs wait for an expired lease to return, because it cannot simply run again. */
-    boolean waitsForLease() {
-        return needsKeptWrite();
-    }
-
     /** Is called when the turn ends without any effect, because the node has lost its lease. */
     protected void onLeaseLost() {}
-
-    /**
-     * Arranges another attempt for an input whose effects have been discarded.
-     *
-     * @param reason a {@link ReleaseMismatchException} or a {@link WriteBlockedException}
-     */
-    protected void retryLater(RuntimeException reason) {}
-
-    protected static Duration retryDelayFor(RuntimeException reason) {
-        return reason instanceof WriteBlockedException ? BLOCKED_DELAY : ROLLOUT_DELAY;
-    }
-
-    /** Returns the class of a request whose handler has started outside work, and otherwise null. */
-    @Nullable
-    Class<?> unrepeatableRequest() {
-        return null;
-    }
 
     /** Returns the memory of the input that stays charged during its write. */
     int inputBytes() {
@@ -337,14 +210,9 @@ public class Turn {
         return false;
     }
 
-    /** Returns the input as a tell if its handler may run again after a write that has had no effect, and otherwise null. */
-    protected @Nullable RequestDelivery asRepeatableTell() {
+    /** Returns the input as a request that can wait for the end of a rollout, or null if it has to fail instead. */
+    protected @Nullable RequestDelivery asWaitingRequest() {
         return null;
-    }
-
-    /** Makes the input the oldest waiting one again. It must be a request or {@link #asRepeatableTell}. */
-    void putBack() {
-        instance.mailbox().putBack(Objects.requireNonNull(asRepeatableTell()));
     }
 
     /** Passes a reply, a rejection or a failure to the sender. */

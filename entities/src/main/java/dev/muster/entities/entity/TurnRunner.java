@@ -2,12 +2,13 @@ package dev.muster.entities.entity;
 
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
-import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.delivery.LegacyErasures;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
 import dev.muster.entities.foundation.observation.TurnObserver;
 import dev.muster.entities.foundation.request.ReplyTo;
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
+import dev.muster.entityapi.protocol.RolloutGuard;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.sharding.RequestContext;
@@ -116,26 +117,20 @@ final class TurnRunner {
         if (mailbox.hasLease()) {
             return false;
         }
-        if (!turn.waitsForLease() || mailbox.shard().isStopped()) {
+        if (!turn.keepsResult() || mailbox.shard().isStopped()) {
             throw onLeaseLost(turn);
         }
         return true;
     }
 
     private EntityFailure onLeaseLost(Turn turn) {
-        if (turn instanceof RequestTurn request && request.canAwaitLease()) {
-            end(turn, Result.REFUSED, null);
-            turn.putBack();
-        } else {
-            refuseWithoutLease(turn, "the handler's result was discarded");
-        }
+        refuseWithoutLease(turn, "the handler's result was discarded");
         return new EntityFailure(
                 mailbox, new IllegalStateException("its node lost its lease while a handler was running"), false);
     }
 
     private void refuseWithoutLease(Turn turn, String outcome) {
         end(turn, Result.REFUSED, null);
-        turn.keepSentAsks();
         turn.onLeaseLost();
         mailbox.entities().rejector().rejectNoLease(turn.replyTo(), mailbox.label(), outcome);
     }
@@ -148,11 +143,7 @@ final class TurnRunner {
         Throwable obstacle = turn.encode();
         if (obstacle == null) {
             performOutputs(turn);
-        } else if (obstacle instanceof ReleaseMismatchException || obstacle instanceof WriteBlockedException) {
-
-            postpone(turn, (RuntimeException) obstacle);
-
-        } else {
+        } else if (!(obstacle instanceof ReleaseMismatchException mismatch && tryAwaitRelease(turn, mismatch))) {
             fail(
                     turn,
                     obstacle instanceof DeliveryTracker.WriteAbortedException aborted ? aborted.failure() : obstacle);
@@ -239,18 +230,20 @@ final class TurnRunner {
         return taken;
     }
 
-    /** Undoes a turn whose write has to wait for a rollout or for stored messages. */
-    private void postpone(Turn turn, RuntimeException reason) {
-        turn.keepSentAsks();
-        discardEffects(turn);
-
-        end(turn, Result.REFUSED, null);
-        turn.retryLater(reason);
-        if (reason instanceof WriteBlockedException blocked
-                && blocked.waitsForStoredMessages()
-                && instance.trackerIfPresent() != null) {
-            instance.submit(StoredWork.AWAITED);
+    /**
+     * Fails an attempt whose write another release could not read, and keeps its input for an instance that starts after
+     * the rollout or on the other release. Returns false if the input has to fail too.
+     */
+    private boolean tryAwaitRelease(Turn turn, ReleaseMismatchException mismatch) {
+        RolloutGuard rollout = instance.typeContext().rollout();
+        RequestDelivery request = rollout.keepsRollback() ? null : turn.asWaitingRequest();
+        if (request == null) {
+            return false;
         }
+        end(turn, Result.REFUSED, null);
+        mailbox.awaitRelease(request, mismatch, () -> !rollout.isWaitingForOtherRelease());
+        failure = new EntityFailure(mailbox, mismatch, true, turn.context());
+        return true;
     }
 
     /** Turns an erasure into a stored rejection if an earlier release has marked it; see {@link LegacyErasures}. */
@@ -272,10 +265,8 @@ final class TurnRunner {
 
     void discardEffects(Turn turn) {
         instance.behavior().discardPendingWrite();
-        mailbox.forEachFeature(feature -> feature.onDiscarded(turn));
         try {
             instance.behavior().undoChanges();
-            instance.storage().restoreCommittedState(instance);
         } catch (Throwable thrown) { // Constructors and accessors are user code.
             fail(turn, thrown);
             notifyOrThrow();
@@ -291,8 +282,9 @@ final class TurnRunner {
         return commit != null && input != null && commit.accepts(input);
     }
 
-    boolean hasTellInCommit() {
-        return commit != null && commit.hasTell();
+    /** Lets no further turn join the group that is being collected. */
+    void closeGroup() {
+        Objects.requireNonNull(commit).close();
     }
 
     /** Returns whether turns are waiting for their group to be complete. */
@@ -310,7 +302,7 @@ final class TurnRunner {
         } else if (!group.hasMembers()) {
             continueAfter(group);
         } else if (!mailbox.hasLease()) {
-            if (!group.waitsForLease() || mailbox.shard().isStopped()) {
+            if (!group.keepsResults() || mailbox.shard().isStopped()) {
                 throw onLeaseLostBeforeWrite();
             }
             awaitLease(null, this::commitGroup);
@@ -318,7 +310,7 @@ final class TurnRunner {
             try {
                 group.start();
             } catch (Throwable thrown) {
-                throw onWriteFailed("the write could not be started", thrown, Commit.Failure.FINAL);
+                throw onWriteFailed("the write could not be started", thrown);
             }
         }
     }
@@ -374,14 +366,14 @@ final class TurnRunner {
     }
 
     /** See {@link Commit#tryKeep}. */
-    boolean tryKeepWrite(Throwable cause) {
-        return commit != null && commit.tryKeep(cause);
+    boolean tryKeepWrite(Throwable cause, boolean mayBeStored) {
+        return commit != null && commit.tryKeep(cause, mayBeStored);
     }
 
     /** Fails the turns whose write may have reached the store, and returns the failure with which to restart. */
-    EntityFailure onWriteFailed(String description, Throwable cause, Commit.Failure kind) {
+    EntityFailure onWriteFailed(String description, Throwable cause) {
         mailbox.entities().counters().failedWrites.add(commit == null ? 0 : commit.writerCount());
-        return abandonCommit(true, kind, cause, turn -> {
+        return abandonCommit(true, cause, turn -> {
             end(turn, Result.FAILED, cause);
             turn.onFailed(cause);
             turn.onWriteFailed(description, cause);
@@ -392,18 +384,16 @@ final class TurnRunner {
     EntityFailure onLeaseLostBeforeWrite() {
         return abandonCommit(
                 false,
-                Commit.Failure.NOT_STARTED,
                 new IllegalStateException("its node lost its lease before a write"),
                 turn -> refuseWithoutLease(turn, "the write was not started"));
     }
 
-    private EntityFailure abandonCommit(
-            boolean mayBeStored, Commit.Failure kind, Throwable cause, Consumer<Turn> fail) {
+    private EntityFailure abandonCommit(boolean mayBeStored, Throwable cause, Consumer<Turn> fail) {
         Commit abandoned = commit;
         commit = null;
         boolean skipsBackoff = abandoned != null && abandoned.skipsBackoff();
         if (abandoned != null) {
-            abandoned.abandon(mayBeStored, kind).forEach(fail);
+            abandoned.abandon(mayBeStored).forEach(fail);
         }
         return new EntityFailure(mailbox, cause, skipsBackoff);
     }
@@ -444,7 +434,7 @@ final class TurnRunner {
             refuseWithoutLease(awaitingLease, "the handler's result was discarded");
         }
         if (commit != null) {
-            commit.abandon(false, Commit.Failure.FINAL).forEach(turn -> turn.endObservation(Result.FAILED, null));
+            commit.abandon(false).forEach(turn -> turn.endObservation(Result.FAILED, null));
         }
         Turn reviving = held == null ? null : held.reviving();
         if (reviving != null) {

@@ -3,10 +3,8 @@ package dev.muster.entities.entity;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.EntityBehavior;
-import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.entities.foundation.observation.TraceContext;
-import dev.muster.entities.foundation.request.ActivationTell;
 import dev.muster.entities.storage.EntityStorage;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.sharding.RequestContext;
@@ -21,31 +19,9 @@ final class WriteEncoder {
     /**
      * Returns the encoded write, or null if the turn stores nothing. An erasure leaves its changes with the tracker.
      *
-     * @throws ReleaseMismatchException if some member could not read the stored data
-     * @throws WriteBlockedException if pending outbox messages have to be delivered first
-     *
+     * @throws ReleaseMismatchException if a release that has to read the stored data could not
      */
     static EntityStorage.@Nullable EncodedWrite encode(Turn turn) {
-        EntityMailbox mailbox = turn.instance().mailbox();
-        WaitingTells waiting = mailbox.waitingTellsIfPresent();
-        if (waiting == null || !(turn instanceof RequestTurn request) || turn.replyTo() instanceof ActivationTell) {
-            return encodeEffect(turn);
-        }
-        boolean writes = turn.effect() instanceof BehaviorOutput.Persist
-                || turn.effect() instanceof BehaviorOutput.Save
-                || turn.effect() instanceof BehaviorOutput.Erase;
-        // Refusing the write of a handler that has changed another entity would leave its work half done.
-        if (writes && mailbox.holdsTellsForRollout() && !mailbox.holdsErasingTell() && !turn.mayHaveOutsideEffect()) {
-            throw new ReleaseMismatchException("an earlier tell is waiting for the end of a rollout");
-        }
-        EntityStorage.EncodedWrite write = encodeEffect(turn);
-        if (turn.isFromCaller() && (writes || request.delivery().isTell() || request.hasStartedWork())) {
-            waiting.onOvertakenBy(request.delivery());
-        }
-        return write;
-    }
-
-    private static EntityStorage.@Nullable EncodedWrite encodeEffect(Turn turn) {
         EntityInstance instance = turn.instance();
         EntityTypeContext typeContext = instance.typeContext();
         EntityStorage storage = instance.storage();
@@ -74,32 +50,17 @@ final class WriteEncoder {
                     ? storage.saveUnchanged(instance.behavior().state(), () -> prepareFullDeliveryState(turn))
                     : storage.persist(List.of(), RequestContext.empty(), () -> prepareDeliveryChanges(turn, List.of()));
         }
-        Backlog backlog = instance.mailbox().backlogIfPresent();
-        if (backlog != null
-                && effect instanceof BehaviorOutput.DeferReply
-                && turn.isFromCaller()
-                && (backlog.isPassing(turn.input()) || !backlog.isRunning(turn.input()))) {
-            backlog.onPassedWithoutReply();
-        }
-
         return null;
-    }
-
-    private static void requireOwnTurn(Turn turn) {
-        if (turn.isPassing()) {
-            throw new WriteBlockedException("an earlier tell is waiting", false, () -> true);
-        }
     }
 
     /**
      * Returns the changes to the delivery state that this write must store, after checking that all releases can read
-     * them. Applies the events as late as possible.
+     * them.
      */
     private static DeliveryRecord prepareDeliveryChanges(Turn turn, List<Object> events) {
         EntityInstance instance = turn.instance();
         EntityTypeContext typeContext = instance.typeContext();
         EntityBehavior behavior = instance.behavior();
-        requireOwnTurn(turn);
 
         String trace = turn.observation().beginWrite();
         DeliveryTracker tracker = behavior.pendingDeliveryEntries().isEmpty()
@@ -110,28 +71,18 @@ final class WriteEncoder {
             return DeliveryRecord.EMPTY;
         }
         ReleaseGate.checkRequests(typeContext, behavior.pendingDeliveryEntries());
-        Class<?> requestType = tracker.storedReplyRequestType();
-        boolean mustCheckReply =
-                requestType != null && typeContext.rollout().mayRefuseReply(typeContext.protocol(), requestType);
-        if (mustCheckReply && !events.isEmpty()) { // The reply depends on the next state, so this check follows apply.
-            instance.storage().backUpState(instance);
+        DeliveryRecord changes =
+                tracker.prepareWrite(behavior, typeContext.environment().now(), trace, () -> applyEvents(turn, events));
+        ReleaseGate.checkReply(typeContext, changes, tracker.storedReplyRequestType());
+        Class<?> handledType = turn.handledType();
+        if (tracker.overfillsOutbox() && handledType != null) {
+            instance.mailbox().entities().backPressure().onOutboxOverfilled(handledType);
         }
-        DeliveryRecord changes = tracker.prepareWrite(
-                behavior,
-                typeContext.environment().now(),
-                turn.waitsForRoom(),
-                turn.unrepeatableRequest(),
-                trace,
-                () -> applyEvents(turn, events));
-        if (mustCheckReply) {
-            ReleaseGate.checkReply(typeContext, changes, requestType);
-        }
-
         instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
         return tracker.pendingChanges();
     }
 
-    /** Prepares the changes that a tombstone has to include. Nothing can make such a write wait. */
+    /** Prepares the changes that a tombstone has to include. */
     private static void prepareRemains(Turn turn) {
         EntityInstance instance = turn.instance();
         DeliveryTracker tracker = instance.trackerIfPresent();
@@ -139,12 +90,7 @@ final class WriteEncoder {
             return;
         }
         tracker.prepareWrite(
-                instance.behavior(),
-                instance.typeContext().environment().now(),
-                false,
-                null,
-                TraceContext.NONE,
-                () -> {});
+                instance.behavior(), instance.typeContext().environment().now(), TraceContext.NONE, () -> {});
         if (turn.effect() instanceof BehaviorOutput.Erase) {
             instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
         }

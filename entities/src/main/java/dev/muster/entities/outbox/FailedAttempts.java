@@ -1,7 +1,6 @@
 package dev.muster.entities.outbox;
 
 import dev.muster.entities.behavior.DeliveryTracker;
-import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
 import dev.muster.entities.delivery.Outbox;
@@ -75,11 +74,7 @@ public final class FailedAttempts {
         if (cause instanceof UnserializableMessage) { // A decoder's message may quote the payload.
             return "UnserializableMessage: a request, a reply or a write cannot be decoded or encoded; see the log";
         }
-        return Unicode.abbreviate(
-                cause instanceof WriteBlockedException
-                        ? "postponed because " + cause.getMessage()
-                        : RequestRejector.describeFailure(cause),
-                MAX_FAILURE_LENGTH);
+        return Unicode.abbreviate(RequestRejector.describeFailure(cause), MAX_FAILURE_LENGTH);
     }
 
     /** Removes the items of an entity that were answered, fired, replaced or discarded. */

@@ -54,8 +54,6 @@ public final class MessageRelay implements EntityFeature {
     private static final Duration PROGRESS_FLUSH_DELAY = Duration.ofSeconds(5);
     /** The same for a consumer's forwarder, whose stored outbox shows others whether the consumer has caught up. */
     private static final Duration FORWARDER_FLUSH_DELAY = Duration.ofSeconds(1);
-    /** How often a blocked reminder checks whether its wait is over. */
-    private static final Duration BLOCKED_POLL_INTERVAL = Duration.ofMillis(200);
     /** A warning is logged when a message has failed this many times in a row. */
     private static final int FAILURES_BEFORE_WARNING = 8;
 
@@ -229,7 +227,7 @@ public final class MessageRelay implements EntityFeature {
     }
 
     /**
-     * Sends the outbox messages that are due, resumes unblocked reminders, and sends settlement queries. Requires a
+     * Sends the outbox messages that are due, and settlement queries. Requires a
      * node lease.
      */
     void sendPending() {
@@ -246,9 +244,7 @@ public final class MessageRelay implements EntityFeature {
             publishUnanswered();
             removeResolvedFailures();
         }
-        if (reminders.resumeBlocked()) {
-            scheduleTick(BLOCKED_POLL_INTERVAL.toNanos());
-        }
+
         Inbox inbox = tracker.inbox();
         if (inbox != null) {
             // An eviction that is stored after a write in progress would remove a newer message of the same sender.

@@ -3,7 +3,6 @@ package dev.muster.entities.outbox;
 import dev.muster.entities.behavior.BehaviorOutput;
 import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.EntityBehavior;
-import dev.muster.entities.behavior.WriteBlockedException;
 import dev.muster.entities.delivery.DeliveryEntry.OutgoingMessage;
 import dev.muster.entities.delivery.DeliveryEntry.Reminder;
 import dev.muster.entities.delivery.LegacyReply;
@@ -11,6 +10,7 @@ import dev.muster.entities.delivery.Reminders;
 import dev.muster.entities.entity.EntityInstance;
 import dev.muster.entities.entity.EntityMailbox;
 import dev.muster.entities.entity.EntityTypeContext;
+import dev.muster.entities.entity.FeatureInput;
 import dev.muster.entities.entity.RequestRejector;
 import dev.muster.entities.entity.Turn;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
@@ -25,22 +25,17 @@ import dev.muster.membership.retry.Backoff;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.UnserializableMessage;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Fires the due reminders of one entity instance. One that fails, cannot be read or has to wait is postponed, so that
+ * Fires the due reminders of one entity instance. One that fails, cannot be read or is throttled is postponed, so that
  * the others still fire. Not thread safe.
  */
 final class ReminderSchedule {
     private static final Logger LOG = OneLineLogger.of(ReminderSchedule.class);
-
-    /** A blocked reminder is tried again this often, in case the end of its wait goes unnoticed. */
-    private static final Duration BLOCKED_RETRY_DELAY = Duration.ofSeconds(5);
 
     private static final Duration UNREADABLE_RETRY_DELAY = Duration.ofMinutes(1);
 
@@ -48,11 +43,6 @@ final class ReminderSchedule {
     private final EntityMailbox mailbox;
     private final DeliveryTracker tracker;
     private final FailedAttempts failedAttempts;
-
-    /** The reminders whose writes are blocked by pending outbox messages. Null until there is one. */
-    private @Nullable Map<Reminder, WriteBlockedException> blocked;
-
-    private boolean hasLoggedBlocked;
 
     ReminderSchedule(EntityInstance instance, FailedAttempts failedAttempts) {
         this.instance = instance;
@@ -99,19 +89,29 @@ final class ReminderSchedule {
                     mailbox.label(),
                     due.name(),
                     RequestRejector.describeFailure(unreadable));
+            if (unreadable instanceof ReleaseMismatchException) {
+                instance.typeContext().rollout().unreadValues().requestMove(mailbox.entityId());
+            }
             postpone(due, UNREADABLE_RETRY_DELAY, unreadable);
             return;
         }
-        turn.perform(outputs);
+        if (outputs == null) {
+            tracker.clearCurrentInput();
+            Objects.requireNonNull(tracker.reminders())
+                    .postponeUntil(
+                            due, mailbox.platform().currentTimeMillis() + FeatureInput.THROTTLE_DELAY.toMillis());
+        } else {
+            turn.perform(outputs);
+        }
     }
 
     /**
-     * Runs the handler of a reminder.
+     * Runs the handler of a reminder, or returns null if it is throttled.
      *
      * @throws ReleaseMismatchException if this release does not know the request
      * @throws UnserializableMessage if the request cannot be decoded
      */
-    private List<BehaviorOutput> runHandler(Turn turn, Reminder due) {
+    private @Nullable List<BehaviorOutput> runHandler(Turn turn, Reminder due) {
         EntityTypeContext typeContext = instance.typeContext();
         EntityBehavior behavior = instance.behavior();
         LegacyReply deferred = LegacyReply.fromReminder(due);
@@ -121,8 +121,13 @@ final class ReminderSchedule {
                     .rollout()
                     .unreadValues()
                     .requireKnownFields(typeContext.protocol(), behavior.id(), due.request());
-            return turn.runHandler(
-                    request.getClass(), due.trace(), due.context(), () -> behavior.receiveWithoutCaller(request));
+            return instance.isThrottled(request.getClass())
+                    ? null
+                    : turn.runHandler(
+                            request.getClass(),
+                            due.trace(),
+                            due.context(),
+                            () -> behavior.receiveWithoutCaller(request));
         }
         OutgoingMessage message = deferred.message();
         EncodedReply answer = deferred.answer();
@@ -161,54 +166,12 @@ final class ReminderSchedule {
         }
     }
 
-    /** Postpones a reminder until its wait is over, or until the next periodic attempt. */
-    private void block(Reminder reminder, WriteBlockedException cause) {
-        if (blocked == null) {
-            blocked = new LinkedHashMap<>();
-        }
-        if (blocked.put(reminder, cause) != null && !hasLoggedBlocked) {
-            hasLoggedBlocked = true;
-            LOG.warn(
-                    "{} is delaying its reminder [{}] because {}",
-                    mailbox.label(),
-                    reminder.name(),
-                    cause.getMessage());
-        }
-        postpone(reminder, BLOCKED_RETRY_DELAY, cause);
-    }
-
-    /** Resumes the reminders whose wait is over. Returns whether any is still blocked. */
-    boolean resumeBlocked() {
-        Reminders reminders = tracker.reminders();
-        if (blocked == null || reminders == null) {
-            return false;
-        }
-        blocked.entrySet().removeIf(waiting -> {
-            if (!reminders.contains(waiting.getKey())) {
-                return true;
-            }
-            if (!waiting.getValue().canRetry()) {
-                return false;
-            }
-            reminders.postponeUntil(waiting.getKey(), 0);
-            mailbox.requestWakeup();
-            return true;
-        });
-        return !blocked.isEmpty();
-    }
-
     private final class ReminderTurn extends Turn {
         private final Reminder due;
 
         ReminderTurn(Reminder due) {
             super(instance, due);
             this.due = due;
-        }
-
-        @Override
-        protected Object rerunId() {
-            LegacyReply deferred = LegacyReply.fromReminder(due);
-            return deferred == null ? due : deferred.message();
         }
 
         @Override
@@ -219,15 +182,6 @@ final class ReminderSchedule {
         @Override
         protected void onFailed(Throwable cause) {
             postpone(due, mailbox.isStoreFailure(cause) ? Backoff.MAX_STORE_DELAY : Reminders.RETRY_DELAY, cause);
-        }
-
-        @Override
-        protected void retryLater(RuntimeException reason) {
-            if (reason instanceof WriteBlockedException cause) {
-                block(due, cause);
-            } else {
-                postpone(due, retryDelayFor(reason), reason);
-            }
         }
     }
 }

@@ -151,14 +151,6 @@ final class RepairTurn extends Turn {
             command.refuse("the entity failed (" + FailedAttempts.describe(cause) + ")" + hint);
             throw failure;
         }
-        if (!instance.mailbox().isWriting()) {
-            command.refuse("the write has to wait until all members run the same release" + hint);
-        }
-    }
-
-    @Override
-    protected boolean keepsTombstone() {
-        return true;
     }
 
     @Override

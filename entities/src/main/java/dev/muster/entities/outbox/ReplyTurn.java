@@ -44,11 +44,6 @@ final class ReplyTurn extends Turn {
         this.outcome = outcome;
     }
 
-    @Override
-    protected Object rerunId() {
-        return message;
-    }
-
     /** Requires a node lease. */
     void handle() {
         try {
@@ -167,10 +162,5 @@ final class ReplyTurn extends Turn {
         if (outbox.findInFlight(message.number()) != null) { // A reply function can fail after the commit.
             relay.onDeliveryFailed(outbox, message, outcome, cause);
         }
-    }
-
-    @Override
-    protected void retryLater(RuntimeException reason) {
-        instance().mailbox().tellAfter(retryDelayFor(reason), outcome);
     }
 }

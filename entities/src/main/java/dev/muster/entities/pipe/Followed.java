@@ -45,9 +45,6 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
     private volatile boolean isEnded;
     private volatile boolean isCanceled;
 
-    /** Whether the current turn has to be repeated. Only the entity's thread uses it. */
-    private boolean isPostponed;
-
     /** Whether no element has been handled yet. Only the entity's thread uses it. */
     private boolean isFirst = true;
 
@@ -142,6 +139,10 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
             mailbox.tellAfter(NO_LEASE_DELAY, this);
             return;
         }
+        if (instance.isThrottled(Followed.class)) {
+            mailbox.tellAfter(THROTTLE_DELAY, this);
+            return;
+        }
         long backoffNanos = resumeAtNanos - mailbox.platform().nanoTime();
         if (backoffNanos > 0) {
             mailbox.tellAfter(Duration.ofNanos(backoffNanos), this);
@@ -218,27 +219,16 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
         }
     }
 
-    /** Runs the handler, and then one of the two actions, unless the request has been queued for another attempt. */
+    /** Runs the handler, and then one of the two actions. */
     private void runTurn(Supplier<Object> request, Runnable onHandled, Runnable onWithheld) {
         EntityMailbox mailbox = instance.mailbox();
         mailbox.markUsed();
-        isPostponed = false;
         Turn turn = new Turn(instance, this) {
-            @Override
-            protected Object rerunId() {
-                return Followed.this;
-            }
 
             @Override
             protected void onFailed(Throwable cause) {
                 backoffs.recordFailure(mailbox);
                 instance.behavior().startWork().setRunning(false); // The subscription has its own backoff.
-            }
-
-            @Override
-            protected void retryLater(RuntimeException reason) {
-                isPostponed = true;
-                mailbox.tellAfter(retryDelayFor(reason), Followed.this);
             }
         };
         List<BehaviorOutput> outputs = turn.runHandler(
@@ -254,15 +244,6 @@ final class Followed<T> implements Flow.Subscriber<T>, FeatureInput {
             return;
         }
         turn.perform(outputs);
-        FeatureInput finish = current -> {
-            if (!isPostponed) {
-                onHandled.run();
-            }
-        };
-        if (instance.isAwaitingRevival()) { // Its write can still be postponed.
-            mailbox.tell(finish);
-        } else {
-            finish.handle(instance);
-        }
+        onHandled.run();
     }
 }

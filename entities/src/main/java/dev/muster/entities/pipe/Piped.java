@@ -53,10 +53,12 @@ public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, E
             discard();
         } else if (!mailbox.hasLease()) {
             mailbox.tellAfter(NO_LEASE_DELAY, this);
+        } else if (instance.isThrottled(Piped.class)) {
+            mailbox.tellAfter(THROTTLE_DELAY, this);
         } else {
             sink.origin().owner().onPipeEnded(this);
             if (countedBy != instance) { // Otherwise it would end the wait for one of this instance's own pipes.
-                instance.behavior().markPipePendingAgain();
+                instance.behavior().adoptPipe();
             }
             ResultTurn turn = new ResultTurn(instance, this);
             turn.perform(turn.runHandler(Piped.class, trace, sink.origin().context(), turn::receive));
@@ -67,7 +69,6 @@ public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, E
         private final Piped result;
         private boolean hasRequest;
         private @Nullable Object produced;
-        private @Nullable RequestDelivery tell;
 
         ResultTurn(EntityInstance instance, Piped result) {
             super(instance, result);
@@ -83,37 +84,22 @@ public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, E
         }
 
         @Override
-        protected boolean needsKeptWrite() {
-            return result.sink.needsDelivery() && asRepeatableTell() == null;
+        protected boolean keepsResult() {
+            return result.sink.needsDelivery();
         }
 
         @Override
-        protected @Nullable RequestDelivery asRepeatableTell() {
-            if (tell == null
-                    && produced != null
-                    && !hasActedOutside()
-                    && result.sink.needsDelivery()
-                    && !instance().mailbox().shard().isStopped()) {
-                try {
-                    tell = new ResultSender(result.sink).toTell(produced);
-                } catch (UnserializableMessage unserializable) {
-                    return null;
-                }
+        protected @Nullable RequestDelivery asWaitingRequest() {
+            try {
+                return produced != null && keepsResult() ? new ResultSender(result.sink).toTell(produced) : null;
+            } catch (UnserializableMessage unserializable) {
+                return null;
             }
-            return tell;
-        }
-
-        @Override
-        protected Object rerunId() {
-            return result.sink;
         }
 
         @Override
         protected void onLeaseLost() {
-            RequestDelivery again = asRepeatableTell();
-            if (again != null) {
-                new ResultSender(result.sink).offer(again);
-            }
+            PipesAndTimers.countAsUndelivered(result.sink);
         }
 
         @Override
@@ -138,15 +124,6 @@ public record Piped(NodePipeSink sink, Supplier<Object> request, String trace, E
         @Override
         protected boolean failsInstance() {
             return hasRequest || !(result.sink.isInstanceStopped() || result.sink.isAbandoned());
-        }
-
-        @Override
-        protected void retryLater(RuntimeException reason) {
-            result.sink.origin().owner().onResultPostponed(result);
-            instance().behavior().markPipePendingAgain();
-            instance()
-                    .mailbox()
-                    .tellAfter(retryDelayFor(reason), new Piped(result.sink, result.request, result.trace, instance()));
         }
     }
 }

@@ -158,10 +158,6 @@ public final class PipesAndTimers implements EntityFeature {
         return turn.input() == null || turn.instance().behavior().startWork().isRunning();
     }
 
-    void onResultPostponed(Piped result) {
-        track(result.sink());
-    }
-
     private void track(NodePipeSink pipe) {
         String key = pipe.origin().key();
         if (key != null) {
@@ -262,7 +258,7 @@ public final class PipesAndTimers implements EntityFeature {
         }
     }
 
-    /** The wait for the failures is limited too, because a handler's write may be postponed without end. */
+    /** The wait for the failures is limited too, because their handlers may be throttled. */
     @Override
     public boolean abandonWork() {
         if (!hasAbandonedPipes) {
@@ -290,20 +286,12 @@ public final class PipesAndTimers implements EntityFeature {
             timers.start(timer, FeatureInput.NO_LEASE_DELAY);
             return;
         }
+        if (instance.isThrottled(timer.request().getClass())) {
+            timers.start(timer, FeatureInput.THROTTLE_DELAY);
+            return;
+        }
         timers.rescheduleOrRemove(timer);
-        Turn turn = new Turn(instance, timer) {
-            @Override
-            protected Object rerunId() {
-                return identityOf(timer); // The next tick of a repeating timer takes the place of another run.
-            }
-
-            @Override
-            protected void retryLater(RuntimeException reason) {
-                if (timer.period() == null) {
-                    timers().start(timer, retryDelayFor(reason));
-                }
-            }
-        };
+        Turn turn = new Turn(instance, timer);
         Object request = timer.request();
         turn.perform(turn.runHandler(
                 request.getClass(),

@@ -47,12 +47,11 @@ record ResultSender(NodePipeSink pipe) {
     }
 
     RequestDelivery toTell(Object request) {
-        RequestDelivery tell = target().toPipeResult(
+        return target().toPipeResult(
                         request,
                         pipe.origin().context(),
                         pipe.trace(),
                         pipe.origin().instance().describePipeResult());
-        return pipe.mailbox().shard().postponedAsks().attach(pipe, tell);
     }
 
     void offer(RequestDelivery tell) {

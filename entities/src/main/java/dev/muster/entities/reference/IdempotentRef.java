@@ -2,6 +2,7 @@ package dev.muster.entities.reference;
 
 import dev.muster.entities.foundation.observation.ObservedActivity;
 import dev.muster.entities.foundation.request.IdempotencyKey;
+import dev.muster.entities.foundation.request.IdempotentCalls;
 import dev.muster.entities.foundation.request.RetryingAsk;
 import dev.muster.entityapi.spi.WorkflowStart;
 import dev.muster.sharding.Entity;
@@ -18,9 +19,11 @@ import org.jspecify.annotations.Nullable;
  * Asks an entity with an idempotency key, and retries transient failures. Thread safe.
  *
  * @param principal see {@link dev.muster.entities.foundation.request.RequestFingerprint#principal}
+ * @param isOrdered false for a call over HTTP, whose sender is unrelated to that of any other
  */
 record IdempotentRef<E extends Entity<E>>(
-        ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key, long principal) implements OnceRef<E> {
+        ShardedRef<E> entity, EntityGateway gateway, IdempotencyKey key, long principal, boolean isOrdered)
+        implements OnceRef<E> {
     /** A call, its current attempt, its key and a small request. */
     private static final int CALL_BYTES = 1 << 10;
 
@@ -78,10 +81,21 @@ record IdempotentRef<E extends Entity<E>>(
                         held,
                         send),
                 activity);
+        if (held != null) {
+            call.setBeforeWaitAction(() -> target.sendNow(held));
+        }
         try {
             // The attempts keep the request and its encoded form.
             int bytes = CALL_BYTES + 2 * target.fixedBodyBytes();
-            return gateway.asks().startCharged(gateway, entity.id(), request.getClass(), key, bytes, call);
+            IdempotentCalls.Id id = new IdempotentCalls.Id(gateway.protocol().name(), entity.id(), key.text());
+            return gateway.asks()
+                    .startCharged(
+                            gateway,
+                            request.getClass(),
+                            id,
+                            isOrdered ? entity.hashSender() : IdempotentCalls.UNORDERED,
+                            bytes,
+                            call);
         } catch (Overloaded noRoom) {
             return ShardedRef.failBeforeSending(noRoom, activity);
         }

@@ -3,7 +3,6 @@ package dev.muster.entities.reference;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.behavior.OutboxTarget;
 import dev.muster.entities.behavior.PipeTarget;
-import dev.muster.entities.behavior.SentAsks;
 import dev.muster.entities.entity.Activation;
 import dev.muster.entities.entity.EntityTypeContext;
 import dev.muster.entities.foundation.memory.MemoryBudget;
@@ -170,7 +169,8 @@ public final class ShardedRef<E extends Entity<E>>
                     this,
                     gateway,
                     key,
-                    Objects.requireNonNull(key.fingerprint()).principal());
+                    Objects.requireNonNull(key.fingerprint()).principal(),
+                    /* isOrdered= */ false);
             return once.ask(
                     request,
                     timeout == null ? once.defaultTimeout() : timeout,
@@ -245,7 +245,8 @@ public final class ShardedRef<E extends Entity<E>>
 
     @Override
     public OnceRef<E> onceAs(long principal, String key, Instant firstTried) {
-        return new IdempotentRef<>(this, gateway, new IdempotencyKey(key, firstTried.toEpochMilli()), principal);
+        return new IdempotentRef<>(
+                this, gateway, new IdempotencyKey(key, firstTried.toEpochMilli()), principal, /* isOrdered= */ true);
     }
 
     @Override
@@ -352,16 +353,16 @@ public final class ShardedRef<E extends Entity<E>>
             return ask(request, Purpose.CALL, timeout, boundedMillis, key, trace, ofCall, null, send);
         }
         Consumer<RequestDelivery> sendReleased = send == null ? this::send : send;
-        CompletionStage<R> attempt =
-                ask(request, Purpose.CALL, timeout, boundedMillis, key, trace, ofCall, null, delivery -> {
-                    if (!held.tryHold(delivery)) {
-                        sendReleased.accept(delivery);
-                    }
-                });
-        if (attempt instanceof PendingAsk<?> pending) {
-            pending.setBeforeWaitAction(() -> sender.sendNowIfDeferred(held));
-        }
-        return attempt;
+        return ask(request, Purpose.CALL, timeout, boundedMillis, key, trace, ofCall, null, delivery -> {
+            if (!held.tryHold(delivery)) {
+                sendReleased.accept(delivery);
+            }
+        });
+    }
+
+    /** Releases a call that the running handler is about to wait for. */
+    void sendNow(HeldCall held) {
+        Objects.requireNonNull(sender).sendNowIfDeferred(held);
     }
 
     static void requireValidTimeout(Duration timeout) {
@@ -404,15 +405,6 @@ public final class ShardedRef<E extends Entity<E>>
         } catch (UnserializableMessage unserializable) {
             return failBeforeSending(unserializable, activity);
         }
-        EntityBehavior handler = key == null && purpose.equals(Purpose.CALL) ? Activation.runningHandler() : null;
-        SentAsks.Ask ofHandler =
-                handler == null ? null : new SentAsks.Ask(type.protocol(), id, request.getClass(), payload);
-        SentAsks.Result earlier = handler == null || ofHandler == null
-                ? null
-                : handler.sideEffects().takeEarlierOutcome(ofHandler, EarlyAsk::restore);
-        if (earlier instanceof EarlyAsk sent) {
-            return reuseOutcome(sent.outcome(), activity);
-        }
         PendingAsk<R> pending = gateway.asks().newAsk(gateway, id, request.getClass(), timeout, activity);
         pending.setLaterAttemptsMillis(laterAttemptsMillis);
         RequestDelivery delivery = type.toDelivery(id, payload, pending, key, trace)
@@ -421,7 +413,6 @@ public final class ShardedRef<E extends Entity<E>>
                 .withSender(from, register(from));
         if (!pending.isFinished() && pending.trySetDelivery(delivery)) {
             if (holder == null) {
-                recordEarlyAsk(ofHandler, pending);
                 sendEarlierTells();
             }
             if (send != null) {
@@ -429,32 +420,10 @@ public final class ShardedRef<E extends Entity<E>>
             } else if (holder == null) {
                 send(delivery);
             } else {
-                sendOrDefer(holder, delivery, pending, ofHandler);
+                sendOrDefer(holder, delivery, pending);
             }
         }
         return pending;
-    }
-
-    @SuppressWarnings("unchecked") // An equal request has the same reply type.
-    private static <R> CompletionStage<R> reuseOutcome(
-            CompletableFuture<?> earlier, @Nullable ObservedActivity activity) {
-        if (activity != null) {
-            activity.end(null);
-        }
-        return (CompletionStage<R>) earlier;
-    }
-
-    /** Keeps a later run of the handler from sending this ask again. */
-    private static void recordEarlyAsk(SentAsks.@Nullable Ask ask, PendingAsk<?> pending) {
-        EntityBehavior handler = ask == null ? null : Activation.runningHandler();
-        if (ask != null && handler != null) {
-            try {
-                handler.sideEffects().addSentAsk(ask, new EarlyAsk(pending));
-            } catch (IllegalStateException refused) {
-                pending.completeExceptionally(refused);
-                throw refused;
-            }
-        }
     }
 
     /** A handler's tell through a reference that its entity did not create, for example in an injected service. */
@@ -477,15 +446,10 @@ public final class ShardedRef<E extends Entity<E>>
         }
     }
 
-    private void sendOrDefer(
-            EntityBehavior sendingEntity,
-            RequestDelivery delivery,
-            PendingAsk<?> pending,
-            SentAsks.@Nullable Ask ofHandler) {
+    private void sendOrDefer(EntityBehavior sendingEntity, RequestDelivery delivery, PendingAsk<?> pending) {
         Runnable sendAction = () -> sendDeferred(delivery);
         if (sendingEntity.tryDeferRequest(sendAction)) {
-            pending.setBeforeWaitAction(
-                    () -> sendingEntity.sendNowIfDeferred(sendAction, () -> recordEarlyAsk(ofHandler, pending)));
+            pending.setBeforeWaitAction(() -> sendingEntity.sendNowIfDeferred(sendAction));
         } else {
             send(delivery);
         }
@@ -533,20 +497,18 @@ public final class ShardedRef<E extends Entity<E>>
         } catch (Overloaded full) {
             ReceiverWait wait =
                     new ReceiverWait(() -> route.hasRoomFromHandler(tell), () -> route.findWaitOfReceiver(tell));
-            if (!handler.sideEffects().onTellRefused(full, budget, bytes, wait)) {
+            if (!handler.sideEffects().tryExceed(budget, bytes, wait)) {
                 throw full;
             }
         }
         if (!handler.sideEffects().tryReserveTell(budget, bytes)) {
-            gateway.counters().overloads.increment();
-            Overloaded full = new Overloaded(tell.label()
-                    + ": the memory budget has no room for more tells of running handlers; nothing was done");
-            long neededBytes = Math.min(handler.sideEffects().handlerTellBytes(), budget.limitBytes() / 2);
-            ReceiverWait wait =
-                    new ReceiverWait(() -> budget.mayOverdraw(neededBytes), () -> route.findWaitOfReceiver(tell));
-            if (!handler.sideEffects().onTellRefused(full, budget, bytes, wait)) {
-                throw full;
+            ReceiverWait wait = new ReceiverWait(() -> budget.mayOverdraw(bytes), () -> route.findWaitOfReceiver(tell));
+            if (!handler.sideEffects().tryExceed(budget, bytes, wait)) {
+                gateway.counters().overloads.increment();
+                throw new Overloaded(tell.label()
+                        + ": the memory budget has no room for more tells of running handlers; nothing was done");
             }
+            handler.sideEffects().reserveTell(budget, bytes);
         }
     }
 

@@ -193,10 +193,7 @@ public interface EntityStorage {
         return save(state, deliveryState);
     }
 
-    /** Is called before events are applied for a write that may still be discarded. */
-    default void backUpState(Instance instance) {}
-
-    /** Is called when the write that is being prepared can no longer be discarded, although it has not started. */
+    /** Is called when the write that is being prepared has been accepted, although it has not started. */
     default void onWriteAccepted() {}
 
     /** Returns the state without any changes in place. If this throws, the entity must restart. */
@@ -208,9 +205,6 @@ public interface EntityStorage {
     default EncodedWrite combine(List<EncodedWrite> writes) {
         return writes.get(writes.size() - 1);
     }
-
-    /** Undoes changes in place after a write was discarded. If this throws, the entity must restart. */
-    default void restoreCommittedState(Instance instance) {}
 
     /**
      * Starts erasing the entity. This storage cannot be used afterward.

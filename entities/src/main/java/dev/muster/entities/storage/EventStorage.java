@@ -1,7 +1,6 @@
 package dev.muster.entities.storage;
 
 import dev.muster.entities.behavior.DeliveryTracker;
-import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.delivery.DeliveryRecord;
 import dev.muster.entities.delivery.StoredReply;
@@ -14,7 +13,6 @@ import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.membership.store.RejectedWriteException;
 import dev.muster.sharding.RequestContext;
-import dev.muster.sharding.UnserializableMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -50,9 +48,6 @@ final class EventStorage implements EntityStorage {
 
     /** The last entry of a write that has been rewound, which its next attempt must not count again. */
     private long countedToNr;
-
-    /** Undoes {@code apply} for the write that is being prepared. Null unless that write may still be discarded. */
-    private @Nullable Consumer<EntityBehavior> undoApply;
 
     private @Nullable UnreadableData unreadableData;
     private boolean isErasing;
@@ -189,35 +184,6 @@ final class EventStorage implements EntityStorage {
             stored.add(new StoredDeliveryState(new DeliveryRecord(0, replies, changes)));
         }
         return new EncodedWrite(bytes, stored, () -> reportWhenComplete(append(stored)));
-    }
-
-    @Override
-    public void onWriteAccepted() {
-        undoApply = null;
-    }
-
-    @Override
-    public void backUpState(Instance instance) {
-        if (type.protocol().hasMutableState()) {
-            try {
-                StateBackup backup = new StateBackup(
-                        type.protocol(),
-                        type.protocol().encodeSnapshot(instance.behavior().state()));
-                undoApply = behavior -> behavior.restoreState(backup.restore(behavior.state()));
-            } catch (UnserializableMessage unserializable) { // Such an entity works without snapshots.
-                undoApply = behavior -> {
-                    throw unserializable;
-                };
-            }
-        }
-    }
-
-    @Override
-    public void restoreCommittedState(Instance instance) {
-        if (undoApply != null) {
-            undoApply.accept(instance.behavior());
-            undoApply = null;
-        }
     }
 
     @Override

@@ -66,7 +66,7 @@ final class StateReplay {
      * {@code apply} throws.
      */
     boolean apply(Envelope entry, long sequenceNr) {
-        if (entry instanceof StoredEvent) {
+        if (entry instanceof StoredEvent stored && !type.isGivenUp(behavior.id(), stored)) {
             behavior.replayEvent(type.readEvent(behavior.id(), entry));
         }
         List<StoredEvent> withheld = entry instanceof StoredEvent ? List.of() : ErasureEntries.eventsIn(entry);

@@ -194,11 +194,6 @@ final class StateStorage implements EntityStorage {
     }
 
     @Override
-    public void restoreCommittedState(Instance instance) {
-        instance.behavior().restoreState(committedState(instance));
-    }
-
-    @Override
     public void close() {
         isClosed = true;
         if (patchLog != null) {

@@ -63,12 +63,20 @@ public record TypeStorage(
      *
      * @throws UnserializableMessage if it is not an event of this entity type, or this release cannot read it whole
      */
+    @SuppressWarnings("NullAway") // Readers take null for a gap, as they do if an upcast returns it.
     public Object readEvent(String entityId, Object stored) {
         if (stored instanceof StoredEvent event) {
-            return rollout.unreadValues().requireWhole(protocol, entityId, protocol.decodeEvent(event.event()));
+            return isGivenUp(entityId, event)
+                    ? null
+                    : rollout.unreadValues().requireWhole(protocol, entityId, protocol.decodeEvent(event.event()));
         }
         throw new UnserializableMessage("the journal contains a "
                 + stored.getClass().getName() + " where an event of " + protocol.name() + " was expected");
+    }
+
+    /** Returns whether an operator has given up an event that this release lacks. Fails like {@link #readEvent}. */
+    boolean isGivenUp(String entityId, StoredEvent stored) {
+        return rollout.unreadValues().skipsEvent(protocol, entityId, stored.event());
     }
 
     /** Decodes the state of a durable entity or a workflow, and fails like {@link #readEvent}. */

@@ -3,15 +3,10 @@ package dev.muster.entities.archive;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.UUID;
-import dev.muster.entities.delivery.DeliveryRecordCodec;
-import dev.muster.membership.wire.FrameWriter;
-import dev.muster.membership.threads.ClockRange;
 import dev.muster.entities.delivery.ArchiveLookup;
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.entities.delivery.DeliveryRecordCodec;
 import dev.muster.entities.delivery.DeliveryState;
 import dev.muster.entities.delivery.ReplyRetention;
 import dev.muster.entities.delivery.StoredReply;
@@ -26,6 +21,8 @@ import dev.muster.entityapi.codec.Cbor;
 import dev.muster.membership.store.Journal;
 import dev.muster.membership.store.Snapshot;
 import dev.muster.membership.store.SnapshotRange;
+import dev.muster.membership.threads.ClockRange;
+import dev.muster.membership.wire.FrameWriter;
 import dev.muster.simulation.store.StubStore;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -37,10 +34,13 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drives the archive of a durable entity without the entity, so that it can hold an hour of keys. */
 class ReplyArchiveTest {

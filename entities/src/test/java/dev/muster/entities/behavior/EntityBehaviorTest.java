@@ -229,7 +229,7 @@ class EntityBehaviorTest {
         assertThat(behavior.hasPendingPipes()).isTrue();
         behavior.discardPendingWrite();
         assertThat(behavior.hasPendingPipes()).isFalse();
-        behavior.markPipePendingAgain();
+        behavior.adoptPipe();
         assertThat(behavior.hasPendingPipes()).isTrue();
     }
 

@@ -51,9 +51,11 @@ class ClockJumpTest {
         wallMillis += 2 * DAY_MILLIS;
 
         pass(Duration.ofHours(21));
-        assertThat(state.mayHaveForgotten(new IdempotencyKey(KEY.text(), wallMillis))).isTrue();
+        assertThat(state.mayHaveForgotten(new IdempotencyKey(KEY.text(), wallMillis)))
+                .isTrue();
         pass(Duration.ofHours(2));
-        assertThat(state.mayHaveForgotten(new IdempotencyKey(KEY.text(), wallMillis))).isFalse();
+        assertThat(state.mayHaveForgotten(new IdempotencyKey(KEY.text(), wallMillis)))
+                .isFalse();
     }
 
     @Test
@@ -64,8 +66,10 @@ class ClockJumpTest {
         wallMillis -= 2 * DAY_MILLIS;
 
         pass(Duration.ofHours(21));
-        assertThat(state.mayHaveForgotten(new IdempotencyKey(KEY.text(), wallMillis))).isTrue();
-        assertThat(state.mayHaveForgotten(new IdempotencyKey("new", wallMillis))).isFalse();
+        assertThat(state.mayHaveForgotten(new IdempotencyKey(KEY.text(), wallMillis)))
+                .isTrue();
+        assertThat(state.mayHaveForgotten(new IdempotencyKey("new", wallMillis)))
+                .isFalse();
     }
 
     @Test

@@ -143,13 +143,12 @@ class DeliveryStateTest {
         deliveryState.apply(new DeliveryRecord(
                 0, List.of(), List.of(outgoing(1, 1), outgoing(2, 4 * Outbox.MAX_BYTES))));
         Outbox outbox = Objects.requireNonNull(deliveryState.outbox());
-        List<OutgoingMessage> more = List.of(outgoing(3, 1));
         outbox.recordOverflow(5000);
 
-        assertThat(outbox.acceptsOverflow(more, 5999)).isFalse();
-        assertThat(outbox.acceptsOverflow(more, 6000)).as("after a second").isTrue();
+        assertThat(outbox.acceptsOverflow(5999)).isFalse();
+        assertThat(outbox.acceptsOverflow(6000)).as("after a second").isTrue();
         outbox.onReply(outbox.takeMessagesToSend(0).get(0));
-        assertThat(outbox.acceptsOverflow(more, 5001)).as("after a reply").isTrue();
+        assertThat(outbox.acceptsOverflow(5001)).as("after a reply").isTrue();
     }
 
     @Test

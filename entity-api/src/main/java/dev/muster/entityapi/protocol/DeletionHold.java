@@ -78,10 +78,6 @@ public final class DeletionHold {
         });
     }
 
-    public CompletableFuture<Optional<String>> checkErasure(String entityId) {
-        return checkDeletion(entityId, Long.MAX_VALUE);
-    }
-
     public void onEventsDeleted(String entityId) {
         if (readers != null) {
             synchronized (this) {

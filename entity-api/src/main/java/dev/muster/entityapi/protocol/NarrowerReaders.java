@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -30,6 +31,13 @@ public final class NarrowerReaders {
     /** The earlier periods that may have writes in flight. */
     @GuardedBy("this")
     private final List<Period> ended = new ArrayList<>();
+
+    private final Predicate<EncodedValue> isExempt;
+
+    /** @param isExempt selects the values that may be stored whoever serves */
+    public NarrowerReaders(Predicate<EncodedValue> isExempt) {
+        this.isExempt = isExempt;
+    }
 
     private record Reader(WriteRisks risks, boolean isEventSourced, Set<String> namesAtRisk) {}
 
@@ -86,7 +94,7 @@ public final class NarrowerReaders {
     /** Describes the part of an event or state that one of the readers cannot read; empty if there is none. */
     Optional<String> findUnreadable(EncodedValue value) {
         return current.readers().stream()
-                .filter(reader -> reader.namesAtRisk().contains(value.name()))
+                .filter(reader -> reader.namesAtRisk().contains(value.name()) && !isExempt.test(value))
                 .flatMap(reader -> RolloutGuard.findUnreadable(reader.risks(), reader.isEventSourced(), value).stream())
                 .findFirst();
     }

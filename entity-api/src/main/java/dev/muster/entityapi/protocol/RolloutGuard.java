@@ -27,12 +27,13 @@ import org.jspecify.annotations.Nullable;
 public final class RolloutGuard {
     private static final State NO_ROLLOUT = new State(null, false);
 
-    private final NarrowerReaders narrowerReaders = new NarrowerReaders();
+    private final NarrowerReaders narrowerReaders = new NarrowerReaders(this::isNewEvent);
     private final DeletionHold deletionHold = new DeletionHold();
     private final UnreadValues unreadValues = new UnreadValues(this::isInProgress);
     private final CompletableFuture<Void> firstCall = new CompletableFuture<>();
     private volatile State state = NO_ROLLOUT;
     private volatile boolean hasOtherMembers;
+    private volatile boolean keepsRollback;
     private volatile @Nullable Long schemaReplacedNanos;
     private volatile List<OtherRelease> otherReleases = List.of();
 
@@ -74,10 +75,21 @@ public final class RolloutGuard {
         return firstCall;
     }
 
-    /** Returns whether the type has consumers, and events with a component of a newer release. */
+    /** Returns whether the type has consumers, and events or components that only a newer release has. */
     public boolean mayStallConsumers() {
         return deletionHold.hasReaders()
-                && (!unreadValues.history().newer().isEmpty() || unreadValues.hasNewerFields());
+                && (!unreadValues.history().newer().isEmpty()
+                        || !unreadValues.history().newerEvents().isEmpty()
+                        || unreadValues.hasNewerFields());
+    }
+
+    /** Returns whether the previous release has to be able to read everything, also after the rollout. */
+    public boolean keepsRollback() {
+        return keepsRollback;
+    }
+
+    public void setKeepsRollback(boolean isKept) {
+        keepsRollback = isKept;
     }
 
     public UnreadValues unreadValues() {
@@ -122,13 +134,30 @@ public final class RolloutGuard {
     /**
      * Encodes an event for storage, and downcasts it if the other release requires that.
      *
-     * @throws ReleaseMismatchException if the other release could not read it
+     * @throws ReleaseMismatchException if the other release could not read it, unless it is a {@linkplain #isNewEvent new one}
      */
     public EncodedValue encodeEvent(TypeProtocol protocol, Object event) {
         EncodedValue encoded = protocol.encodeEvent(event);
+        if (isNewEvent(encoded)) {
+            EncodedValue legacy = protocol.encodeDowncastEvent(event);
+            return legacy != null
+                            && protocol.restores(legacy, encoded)
+                            && findUnreadable(protocol, legacy).isEmpty()
+                    ? legacy
+                    : encoded;
+        }
         return isUnrestricted()
                 ? encoded
                 : chooseReadableEncoding(protocol, encoded, () -> protocol.encodeDowncastEvent(event));
+    }
+
+    /**
+     * Returns whether the previous release lacks an event, which may be stored anyway. That release stops at the event, so
+     * only the entity and its consumers need this one.
+     */
+    private boolean isNewEvent(EncodedValue value) {
+        EntitySchema reader = state.readerSchema();
+        return reader != null && !keepsRollback && reader.isEventSourced() && !reader.hasEvent(value.name());
     }
 
     /**
@@ -188,18 +217,6 @@ public final class RolloutGuard {
                 });
             }
         }
-    }
-
-    /** Returns whether {@link #requireReadableReply} can fail for some reply to a request. */
-    public boolean mayRefuseReply(TypeProtocol protocol, Class<?> request) {
-        for (OtherRelease other : otherReleases) {
-            for (String name : protocol.requestWireNames(request)) {
-                if (!other.canReadEveryReply(protocol.name(), name)) {
-                    return true;
-                }
-            }
-        }
-        return false;
     }
 
     /** Sets the releases that must be able to read the requests and replies that are stored from now on. */

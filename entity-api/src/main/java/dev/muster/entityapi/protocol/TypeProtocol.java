@@ -45,6 +45,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,6 +85,7 @@ public final class TypeProtocol {
     private final boolean isEventSourced;
     private final @Nullable SnapshotSchema snapshotSchema;
     private final @Nullable ProcessType process;
+    private final Set<String> queryNames;
 
     /**
      * Validates and describes an entity type.
@@ -94,15 +96,17 @@ public final class TypeProtocol {
      *     serialized, or a version that may be stored cannot be read
      */
     public TypeProtocol(Class<?> entityClass, Set<Class<?>> handledRequests, UpcastRegistry upcasts) {
-        this(entityClass, handledRequests, upcasts, null);
+        this(entityClass, handledRequests, Set.of(), upcasts, null);
     }
 
     /** Validates and describes an entity type that may be a process. */
     public TypeProtocol(
             Class<?> entityClass,
             Set<Class<?>> handledRequests,
+            Set<Class<?>> queries,
             UpcastRegistry upcasts,
             @Nullable ProcessType process) {
+        this.queryNames = queries.stream().map(WireNames::nameOf).collect(Collectors.toUnmodifiableSet());
         this.process = process;
         this.name = WireNames.nameOf(entityClass);
         this.events = new VersionedCodec(name, "event");
@@ -549,6 +553,11 @@ public final class TypeProtocol {
                         name, downcast.legacy(), downcast.function().apply(state));
     }
 
+    /** Returns whether this release reads the event with this name and version. */
+    public boolean hasEvent(String storedName) {
+        return events.canDecode(storedName);
+    }
+
     /** Decodes a stored event of any version, and upcasts it to the current one. */
     public Decoded decodeEvent(EncodedValue stored) {
         return events.decodeAndUpcast(stored);
@@ -801,5 +810,10 @@ public final class TypeProtocol {
         if (applyVersion > 1) { // version 1 has no line, so that existing protocol hashes do not change
             numberedLines.add(name + " apply " + applyVersion);
         }
+    }
+
+    /** Returns the wire names of the requests that are registered with {@code onQuery}. */
+    public Set<String> queryNames() {
+        return queryNames;
     }
 }

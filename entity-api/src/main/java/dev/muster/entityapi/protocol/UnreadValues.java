@@ -1,6 +1,7 @@
 package dev.muster.entityapi.protocol;
 
 import dev.muster.entityapi.codec.Decoded;
+import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.entityapi.schema.ComponentHistory;
 import dev.muster.entityapi.schema.UnreadComponent;
@@ -51,6 +52,29 @@ public final class UnreadValues {
             throw refusalOf(unread.get());
         }
         return stored.valueEvenIfPartial();
+    }
+
+    /**
+     * Returns whether a stored event is one that this release lacks, and that an operator has given up.
+     *
+     * @throws UnserializableMessage if only a newer release can read it; {@link #isRefusal} recognizes that
+     */
+    public boolean skipsEvent(TypeProtocol protocol, String entityId, EncodedValue stored) {
+        if (protocol.hasEvent(stored.name())) {
+            return false;
+        }
+        Optional<UnreadComponent> needed = noteRefusal(findNewerEvent(protocol, entityId, stored));
+        if (needed.isPresent()) {
+            throw refusalOf(needed.get());
+        }
+        return isWaived(UnreadComponent.ofEvent(stored.name()), entityId);
+    }
+
+    /** Returns the event if this release lacks it, and a newer one has stored it. Its schema may not be known here yet. */
+    public Optional<UnreadComponent> findNewerEvent(TypeProtocol protocol, String entityId, EncodedValue stored) {
+        return Optional.of(UnreadComponent.ofEvent(stored.name()))
+                .filter(event -> !protocol.hasEvent(stored.name()) && !isWaived(event, entityId))
+                .filter(event -> history.newerEvents().contains(event) || isRolloutInProgress.getAsBoolean());
     }
 
     /** Returns a component of a stored event or state whose value this release must not ignore. */
@@ -119,10 +143,13 @@ public final class UnreadValues {
 
     /** Consumers recognize the start of the text, also in the reports of other nodes. */
     public static UnserializableMessage refusalOf(UnreadComponent component) {
-        String text = "a newer release has stored a value in the component " + component.name() + " of "
-                + component.recordName()
-                + ", which this release lacks; finish its rollout or deploy it again. To give up"
-                + " such values, run muster ctl unread, or " + component.dropRemedy();
+        String text = component.isEvent()
+                ? "a newer release has stored the event " + component.recordName()
+                        + ", which this release lacks; finish"
+                        + " its rollout or deploy it again. To give up such events, run muster ctl unread"
+                : "a newer release has stored a value in the component " + component.name() + " of "
+                        + component.recordName() + ", which this release lacks; finish its rollout or deploy it again."
+                        + " To give up such values, run muster ctl unread, or " + component.dropRemedy();
         return new UnserializableMessage(text, new ReleaseMismatchException(text));
     }
 
@@ -133,6 +160,11 @@ public final class UnreadValues {
     /** Reports an entity that cannot continue on this release, so that its shard can move to another. */
     public void reportStopped(String entityId) {
         hasRefused = true;
+        requestMove(entityId);
+    }
+
+    /** Asks for the shard of an entity to be moved to a member with another release, if there is one. */
+    public void requestMove(String entityId) {
         onEntityStopped.accept(entityId);
     }
 

@@ -140,6 +140,10 @@ final class VersionedCodec {
                 : decoded;
     }
 
+    boolean canDecode(String storedName) {
+        return byName.containsKey(storedName);
+    }
+
     boolean canDecode(Class<?> type) {
         return byName.values().stream().anyMatch(registered -> registered.type().getRawClass() == type);
     }

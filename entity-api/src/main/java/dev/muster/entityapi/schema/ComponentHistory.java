@@ -8,6 +8,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
  * @param newer the components of events and states whose values are needed
  * @param newerInReplies the same for replies
  * @param newerFields the same for the fields and constants of Protobuf messages, wherever they are
+ * @param newerEvents the {@linkplain UnreadComponent#ofEvent whole events} that a rollout may have stored
  * @param nullable the components in which an empty value differs from a missing one
  * @param insideNewer the names of the components that the values of the newer ones can contain
  */
@@ -27,11 +29,12 @@ public record ComponentHistory(
         SortedSet<UnreadComponent> newer,
         SortedSet<UnreadComponent> newerInReplies,
         Set<UnreadComponent> newerFields,
+        Set<UnreadComponent> newerEvents,
         Set<UnreadComponent> removed,
         Set<UnreadComponent> nullable,
         Set<String> insideNewer) {
     public static final ComponentHistory EMPTY =
-            new ComponentHistory(new TreeSet<>(), new TreeSet<>(), Set.of(), Set.of(), Set.of(), Set.of());
+            new ComponentHistory(new TreeSet<>(), new TreeSet<>(), Set.of(), Set.of(), Set.of(), Set.of(), Set.of());
 
     /** The store keeps no schema of a withdrawn release's replies, so their components are recorded in full. */
     private static final String REPLY_MARK = "reply:";
@@ -40,6 +43,7 @@ public record ComponentHistory(
         newer = Collections.unmodifiableSortedSet(new TreeSet<>(newer));
         newerInReplies = Collections.unmodifiableSortedSet(new TreeSet<>(newerInReplies));
         newerFields = Collections.unmodifiableSortedSet(new TreeSet<>(newerFields));
+        newerEvents = Collections.unmodifiableSortedSet(new TreeSet<>(newerEvents));
         removed = Set.copyOf(removed);
         nullable = Set.copyOf(nullable);
         insideNewer = Set.copyOf(insideNewer);
@@ -80,7 +84,21 @@ public record ComponentHistory(
                 .flatMap(List::stream)
                 .forEach(writer -> newer.forEach(component -> inside.addAll(writer.findNamesInside(component.name()))));
         return new ComponentHistory(
-                newer, findNewerInReplies(reader, writers, recorded, nullable), newerFields, removed, nullable, inside);
+                newer,
+                findNewerInReplies(reader, writers, recorded, nullable),
+                newerFields,
+                findNewerEvents(reader, writers),
+                removed,
+                nullable,
+                inside);
+    }
+
+    private static Set<UnreadComponent> findNewerEvents(EntitySchema reader, Writers writers) {
+        return Stream.concat(writers.withdrawn().stream(), writers.joined().stream())
+                .flatMap(writer -> writer.events().keySet().stream())
+                .filter(name -> !reader.hasEvent(name))
+                .map(UnreadComponent::ofEvent)
+                .collect(Collectors.toSet());
     }
 
     /** Returns what the store has to keep at the end of a rollout, so that later releases find the same newer components. */
@@ -94,7 +112,7 @@ public record ComponentHistory(
 
     /** Returns the newer components of all kinds. */
     public Stream<UnreadComponent> allNewer() {
-        return Stream.of(newer, newerInReplies, newerFields).flatMap(Set::stream);
+        return Stream.of(newer, newerInReplies, newerFields, newerEvents).flatMap(Set::stream);
     }
 
     private static Set<UnreadComponent> findUnread(

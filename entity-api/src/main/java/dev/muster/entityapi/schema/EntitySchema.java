@@ -619,4 +619,9 @@ public final class EntitySchema {
     public boolean isCurrentVersion(String storedName) {
         return (isEventSourced() ? events() : states()).containsKey(storedName);
     }
+
+    /** Returns whether the release reads the event with this name and version. */
+    public boolean hasEvent(String storedName) {
+        return events().containsKey(storedName);
+    }
 }

@@ -13,9 +13,26 @@ public record UnreadComponent(String storedName, String recordName, String name)
     /** Starts the name of a Protobuf field or constant, which has only a number. */
     static final String NUMBER_MARK = "#";
 
+    /** Starts the name of a whole event that the reader lacks. */
+    private static final String EVENT_MARK = "*";
+
     private static final Comparator<UnreadComponent> ORDER = Comparator.comparing(UnreadComponent::storedName)
             .thenComparing(UnreadComponent::recordName)
             .thenComparing(UnreadComponent::name);
+
+    /** Stands for a whole event, by its name and version. */
+    public static UnreadComponent ofEvent(String storedName) {
+        return new UnreadComponent(storedName, storedName, EVENT_MARK + storedName);
+    }
+
+    public boolean isEvent() {
+        return name.startsWith(EVENT_MARK);
+    }
+
+    /** Returns the name under which an operator sees it. */
+    public String displayName() {
+        return isEvent() ? recordName : recordName + "." + name;
+    }
 
     /** Returns the declaration with which a release gives up the values of this component. */
     public String dropRemedy() {

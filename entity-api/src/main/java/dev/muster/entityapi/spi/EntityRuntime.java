@@ -29,6 +29,8 @@ public interface EntityRuntime<E extends Entity<E>> {
 
     void addRequestHandler(Class<?> type, Function<Object, Effect<?>> handler);
 
+    void addQueryHandler(Class<?> type, Function<Object, Effect<?>> handler);
+
     void addReplyHandler(Class<?> type, BiFunction<Object, @Nullable Object, Effect<?>> handler);
 
     void addRejectionHandler(Class<?> type, BiFunction<Object, RequestRejected, Effect<?>> handler);

@@ -13,7 +13,7 @@ class NarrowerReadersTest {
     private static final EntitySchema OWN = schema("Wallet event Paid()", "Wallet event Frozen()");
     private static final EntitySchema NARROWER = schema("Wallet event Paid()");
 
-    private final NarrowerReaders readers = new NarrowerReaders();
+    private final NarrowerReaders readers = new NarrowerReaders(value -> false);
 
     private record NoComponents() {}
 

@@ -3,8 +3,8 @@ package dev.muster.persistence.postgresql;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.muster.persistence.postgresql.connection.Database;
-import dev.muster.persistence.postgresql.connection.RequestQueue;
 import dev.muster.persistence.postgresql.connection.Session;
+import dev.muster.persistence.postgresql.connection.WorkerQueue;
 import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.reading.StoreReader.IdSource;
 import dev.muster.persistence.view.ChangeLog;
@@ -122,7 +122,7 @@ final class PostgresqlChangeLog implements ChangeLog {
      * Returns a test of whether the transactions have ended that may have missed a registration. A role that may not
      * read {@code pg_locks} waits for every transaction that has written anything.
      */
-    private static RequestQueue.Task<Boolean> noteCurrentWriters(Session session) throws SQLException {
+    private static WorkerQueue.Task<Boolean> noteCurrentWriters(Session session) throws SQLException {
         if (isTrue(session, "SELECT muster.may_list_writers()", List.of())) {
             String writers = readText(session, "SELECT muster.writers_of('muster.state')::text");
             return later ->

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.muster.persistence.postgresql.connection.PostgresqlSettings;
-import dev.muster.persistence.postgresql.connection.RequestQueue;
 import dev.muster.persistence.postgresql.connection.ViewConnections;
+import dev.muster.persistence.postgresql.connection.WorkerQueue;
 import dev.muster.persistence.store.SerializedValue;
 import dev.muster.postgresql.PostgresqlServer;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ class PostgresqlConnectionLimitTest {
     void the_cluster_record_has_a_connection_while_other_work_blocks_all_the_rest() {
         start(-1, "connections = 3", "timeout = 60s");
 
-        for (RequestQueue queue : List.of(
+        for (WorkerQueue queue : List.of(
                 node.store.database().writes(),
                 node.store.database().reads(),
                 node.store.database().fences(),
@@ -152,7 +152,7 @@ class PostgresqlConnectionLimitTest {
         setRoleLimit(0);
         AtomicInteger attempts = new AtomicInteger();
 
-        RequestQueue reads = node.store.database().reads();
+        WorkerQueue reads = node.store.database().reads();
         var unused = reads.run(session ->
                 session.list("SELECT pg_sleep(?)", List.of(attempts.getAndIncrement() == 0 ? 20 : 0), row -> 1));
         eventually().until(() -> node.fault().isPresent());
@@ -219,7 +219,7 @@ class PostgresqlConnectionLimitTest {
         return sql(url, "SELECT count(*) " + backends());
     }
 
-    private void terminateConnectionOf(RequestQueue queue) {
+    private void terminateConnectionOf(WorkerQueue queue) {
         int pid = get(queue.run(session -> session.list("SELECT pg_backend_pid()", List.of(), row -> row.getInt(1))))
                 .get(0);
         sql(url, "SELECT pg_terminate_backend(" + pid + ", 10000)::int");

@@ -6,7 +6,7 @@ import static dev.muster.persistence.postgresql.StoreClient.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.persistence.postgresql.connection.Database;
-import dev.muster.persistence.postgresql.connection.RequestQueue;
+import dev.muster.persistence.postgresql.connection.WorkerQueue;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -56,7 +56,7 @@ class PostgresqlPoolUsageTest {
             List<CompletableFuture<?>> results = new ArrayList<>();
 
             for (int i = 0; i < 200; i++) {
-                for (RequestQueue queue :
+                for (WorkerQueue queue :
                         List.of(database.writes(), database.reads(), database.fences(), database.cleanup())) {
                     AtomicBoolean breaks = new AtomicBoolean(i % 20 == 19 && queue == database.reads());
                     results.add(queue.run(session -> session.list(

@@ -15,7 +15,7 @@ final class ConsumerFailures {
             "the consumer has run without an erasure handler or with muster.keep-rollback, so its output may still have"
                     + " the data of erased entities; reset it and rebuild its output");
 
-    private static final String NEWER_VALUE = "a newer release has stored a value in the component";
+    private static final String NEWER_VALUE = "a newer release has stored ";
 
     private static final int MAX_LENGTH = 1000;
 

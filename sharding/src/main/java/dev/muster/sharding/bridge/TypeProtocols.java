@@ -50,8 +50,12 @@ public final class TypeProtocols implements Protocols {
     private void add(EntityType<?> type, Map<String, RateLimit> limits) {
         EntityBehavior probe = instantiate(type);
         probe.handlers().resolveSupertypes();
-        TypeProtocol protocol =
-                new TypeProtocol(type.type(), probe.handledRequestTypes(), probe.upcasts(), processOf(type, limits));
+        TypeProtocol protocol = new TypeProtocol(
+                type.type(),
+                probe.handledRequestTypes(),
+                probe.handlers().queryTypes(),
+                probe.upcasts(),
+                processOf(type, limits));
         if (types.putIfAbsent(protocol.name(), protocol) != null) {
             throw new IllegalArgumentException(
                     "two entity types have the name " + protocol.name() + "; rename one of them with @Wire");

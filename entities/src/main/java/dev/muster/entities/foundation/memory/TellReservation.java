@@ -18,15 +18,20 @@ public final class TellReservation {
     /** Reserves room for another tell. Returns false if even an overdrawn budget has none. */
     public boolean tryAdd(int tellBytes) {
         long more = wholeBlocks(bytes + tellBytes) - wholeBlocks(bytes);
+        if (more > 0 && bytes > 0 && !budget.mayOverdraw(more)) {
+            budget.recordRefusal(MemoryUse.UNSENT_REQUESTS);
+            return false;
+        }
+        add(tellBytes);
+        return true;
+    }
+
+    public void add(int tellBytes) {
+        long more = wholeBlocks(bytes + tellBytes) - wholeBlocks(bytes);
         if (more > 0) {
-            if (bytes > 0 && !budget.mayOverdraw(more)) {
-                budget.recordRefusal(MemoryUse.UNSENT_REQUESTS);
-                return false;
-            }
             budget.charge(MemoryUse.UNSENT_REQUESTS, more);
         }
         bytes += tellBytes;
-        return true;
     }
 
     /** Returns whether these tells could take a receiver far past its limit, which does not count them until they leave. */

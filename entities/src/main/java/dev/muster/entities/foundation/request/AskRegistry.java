@@ -268,24 +268,25 @@ public final class AskRegistry implements Extension {
     /**
      * Starts an idempotent request if there is room to keep it, and charges for it until it has completed.
      *
+     * @param sender see {@link IdempotentCalls#add}
      * @param bytes the estimated memory of the request
      * @throws Overloaded if there is no room; nothing was started
      */
     public <R> CompletionStage<R> startCharged(
             AskTarget target,
-            String entityId,
             Class<?> requestClass,
-            IdempotencyKey key,
+            IdempotentCalls.Id id,
+            long sender,
             int bytes,
             RetryingAsk<R> call) {
+        String entityId = id.entityId();
         AskCharges.Holder holder = new AskCharges.Holder(target, entityId, requestClass);
         if (!charges.hasRoom(holder, bytes)) {
             throw new Overloaded(recordRefusal(target.protocol().name() + " [" + entityId + "]"));
         }
         charges.charge(holder, bytes);
         sweepTimer.arm();
-        IdempotentCalls.Id id = new IdempotentCalls.Id(target.protocol().name(), entityId, key.text());
-        idempotentCalls.add(id, call);
+        idempotentCalls.add(id, sender, call);
         return call.start(() -> {
             idempotentCalls.remove(id, call);
             charges.charge(holder, -bytes);

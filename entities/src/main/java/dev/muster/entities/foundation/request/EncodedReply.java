@@ -6,7 +6,6 @@ import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.entityapi.protocol.MessageLimit;
 import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.entityapi.protocol.TypeProtocol;
-import dev.muster.membership.wire.Extension;
 import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.UnserializableMessage;
@@ -22,14 +21,13 @@ public record EncodedReply(ReplyStatus status, String text, Cbor value, Extensio
     static final int MAX_TEXT_LENGTH = 2000;
 
     // The tags of the extensions.
-    private static final int ONLY_READ = 1;
+    static final int POSITION_RESERVED = 1;
     static final int MAY_HAVE_RUN = 2;
     static final int ALREADY_HANDLED = 3;
     static final int CHALLENGE = 4;
     static final int REFUSAL = 5;
-    static final int LAST_TAG = REFUSAL;
-
-    private static final Extensions READ_MARK = Extensions.of(Extension.optional(ONLY_READ, out -> {}));
+    static final int OVERTAKEN = 6;
+    static final int LAST_TAG = OVERTAKEN;
 
     public EncodedReply {
         text = Unicode.truncate(text, MAX_TEXT_LENGTH);
@@ -42,15 +40,6 @@ public record EncodedReply(ReplyStatus status, String text, Cbor value, Extensio
 
     public static EncodedReply success(Cbor value) {
         return new EncodedReply(ReplyStatus.SUCCESS, "", value);
-    }
-
-    /** See {@link ExpiringAsk#markAsRead}. */
-    public EncodedReply markedAsRead() {
-        return status == ReplyStatus.SUCCESS ? new EncodedReply(status, text, value, READ_MARK) : this;
-    }
-
-    boolean hasReadMark() {
-        return extensions.find(ONLY_READ) != null;
     }
 
     public static EncodedReply failure(ReplyStatus status, String text) {

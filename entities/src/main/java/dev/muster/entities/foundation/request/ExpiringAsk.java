@@ -5,8 +5,6 @@ package dev.muster.entities.foundation.request;
  * all of the caller's attempts, whereas {@link #remainingMillis} covers only this one. Thread safe.
  */
 public interface ExpiringAsk extends ReplyTo {
-    /** Notes that the handler has done nothing but compute the reply that follows, so that a repeat is harmless. */
-    default void markAsRead() {}
 
     /** Returns how long the caller was going to wait when the request was sent, or a negative value if unknown. */
     long timeoutMillis();

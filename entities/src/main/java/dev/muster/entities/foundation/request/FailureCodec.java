@@ -8,7 +8,6 @@ import dev.muster.entityapi.spi.RejectionCodes;
 import dev.muster.membership.wire.Extension;
 import dev.muster.membership.wire.Extensions;
 import dev.muster.membership.wire.FrameReader;
-import dev.muster.membership.wire.Unicode;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
 import java.nio.ByteBuffer;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Translates between typed failures and their form on the wire and in the store: a status, a text, a value and extensions.
- * No other class may interpret these. Only one ending of a text has a meaning: {@code OVERTAKEN}.
+ * No other class may interpret these. No text has a meaning.
  *
  * <p>The value of a rejection with a code is the byte {@code CODED}, the length of the code, and the code in ASCII. A stored
  * one may have padding after that. The first byte is {@code CODED_AND_APPLIED} instead if the request has taken effect, as
@@ -31,7 +30,6 @@ public final class FailureCodec {
     private static final int CODE_OFFSET = 2;
 
     private static final String REFUSED = "refused by checkRequests(...): ";
-    private static final String OVERTAKEN = "; nothing was done, and later requests have gone ahead";
 
     private static final Extensions MAY_HAVE_RUN =
             Extensions.of(Extension.required(EncodedReply.MAY_HAVE_RUN, out -> {}));
@@ -39,8 +37,6 @@ public final class FailureCodec {
     /** Why a request whose handler has run and deferred its reply is returned to its sender for a retry. */
     public enum ReturnCause {
         STOPPED("was stopped before it replied"),
-        WRITE_POSTPONED("cannot yet store the write that its reply depends on"),
-        WRITE_DISCARDED("has discarded the write that its reply depended on"),
         SUPERSEDED("has received a later message");
 
         private final String text;
@@ -174,19 +170,31 @@ public final class FailureCodec {
         return new EncodedReply(ReplyStatus.OVERLOADED, text, Cbor.EMPTY, MAY_HAVE_RUN);
     }
 
-    /** Returns the text of a {@link ReplyStatus#NOT_OWNER} reply with the reason {@link FailureReason#OVERTAKEN}. */
-    public static String overtakenText(String text) {
-        return appendMarker(text, OVERTAKEN);
+    /** Encodes the refusal of a request that must not be sent again, because later ones have gone ahead. */
+    public static EncodedReply overtaken(String text) {
+        return new EncodedReply(
+                ReplyStatus.NOT_OWNER,
+                text + "; nothing was done, and later requests have gone ahead",
+                Cbor.EMPTY,
+                Extensions.of(Extension.required(EncodedReply.OVERTAKEN, out -> {})));
+    }
+
+    /** Encodes the end of an attempt whose request keeps its place in the entity's queue until the next one. */
+    public static EncodedReply positionReserved(String text) {
+        return new EncodedReply(
+                ReplyStatus.NOT_OWNER,
+                text,
+                Cbor.EMPTY,
+                Extensions.of(Extension.optional(EncodedReply.POSITION_RESERVED, out -> {})));
+    }
+
+    static boolean isPositionReserved(EncodedReply reply) {
+        return reply.extensions().find(EncodedReply.POSITION_RESERVED) != null;
     }
 
     /** Returns a parked request to its sender for a retry. */
     public static EncodedReply returned(RequestDelivery parked, ReturnCause cause) {
         return new EncodedReply(ReplyStatus.NOT_YET, parked.label() + " " + cause.text, Cbor.EMPTY, MAY_HAVE_RUN);
-    }
-
-    /** Shortens the text if necessary, because a reply that is too long loses its end. */
-    private static String appendMarker(String text, String marker) {
-        return Unicode.truncate(text, EncodedReply.MAX_TEXT_LENGTH - marker.length()) + marker;
     }
 
     /** Decodes a reply that is not a success. */
@@ -218,7 +226,7 @@ public final class FailureCodec {
             case OVERLOADED -> new RequestFailure(FailureReason.OVERLOADED, unlessParked, text, null);
             case NOT_OWNER, NOT_YET ->
                 new RequestFailure(
-                        status == ReplyStatus.NOT_OWNER && text.endsWith(OVERTAKEN)
+                        extensions.find(EncodedReply.OVERTAKEN) != null
                                 ? FailureReason.OVERTAKEN
                                 : FailureReason.UNAVAILABLE,
                         unlessParked,

@@ -2,6 +2,7 @@ package dev.muster.entities.foundation.request;
 
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -13,16 +14,42 @@ import org.jspecify.annotations.Nullable;
  * the requests that were sent later. It is therefore made early, in the place of the returned one. Thread safe.
  */
 public final class IdempotentCalls {
+    /** The sender of a call that has no order with any other. */
+    public static final long UNORDERED = Long.MIN_VALUE;
+
     private final Map<Id, RetryingAsk<?>> calls = new ConcurrentHashMap<>();
 
-    record Id(String entityType, String entityId, String key) {}
+    private final Map<CallOrder, CallOrder> orders = new ConcurrentHashMap<>();
 
-    void add(Id id, RetryingAsk<?> call) {
+    /** Identifies a call. */
+    public record Id(String entityType, String entityId, String key) {}
+
+    /**
+     * Registers a call before its first attempt.
+     *
+     * @param sender identifies the calls that have to stay in order, or is {@link #UNORDERED}
+     */
+    void add(Id id, long sender, RetryingAsk<?> call) {
         calls.put(id, call);
+        if (sender == UNORDERED) {
+            return;
+        }
+        CallOrder created = new CallOrder(id.entityType(), id.entityId(), sender);
+        while (true) {
+            CallOrder order = Objects.requireNonNullElse(orders.putIfAbsent(created, created), created);
+            if (order.tryJoin(call)) {
+                return;
+            }
+            orders.computeIfPresent(order, (same, current) -> current.isClosed() ? null : current);
+        }
     }
 
     void remove(Id id, RetryingAsk<?> call) {
         calls.remove(id, call);
+        CallOrder order = call.order();
+        if (order != null && order.leave(call)) {
+            orders.computeIfPresent(order, (same, current) -> current.isClosed() ? null : current);
+        }
     }
 
     /** Returns whether a delivery is an attempt, possibly an ended one, of a request whose caller is waiting. */

@@ -73,7 +73,8 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     /** Whether a handler has run for an attempt and deferred its reply, before the request was returned for a retry. */
     private volatile boolean wasParked;
 
-    private volatile boolean isRead;
+    /** Whether the entity has refused this attempt, and keeps its place in the queue for the next. */
+    private volatile boolean isPositionReserved;
 
     /** The id that a reply from another node refers to; 0 if the request has not left this node. */
     private volatile long correlationId;
@@ -417,14 +418,8 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
         }
     }
 
-    @Override
-    public void markAsRead() {
-        isRead = true;
-    }
-
-    /** Returns whether the receiver has reported that it only read. */
-    public boolean isRead() {
-        return isRead;
+    boolean isPositionReserved() {
+        return isPositionReserved;
     }
 
     @Override
@@ -434,8 +429,12 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
 
     private void onAttemptFailed(ReplyStatus status, RequestFailure failure) {
         Rejection last = rejection;
+        RequestDelivery sent = delivery;
+        // A refused keyed ask is repeated by its RetryingAsk, which keeps it in order.
+        boolean isRefusedKey =
+                sent != null && sent.key() instanceof IdempotencyKey && failure.outcome() == RequestOutcome.NOT_APPLIED;
         // After an earlier rejection, NOT_OWNER means that the shard is moving, possibly to an upgraded node.
-        if (status == ReplyStatus.NOT_YET || (status == ReplyStatus.NOT_OWNER && last != null)) {
+        if (!isRefusedKey && (status == ReplyStatus.NOT_YET || (status == ReplyStatus.NOT_OWNER && last != null))) {
             if (failure.outcome() != RequestOutcome.NOT_APPLIED) {
                 wasParked = true;
             }
@@ -509,12 +508,11 @@ public final class PendingAsk<R> extends ObservedReply<R> implements ExpiringAsk
     @Override
     public void replyEncoded(EncodedReply answer) {
         if (answer.status() != ReplyStatus.SUCCESS) {
+            isPositionReserved = FailureCodec.isPositionReserved(answer);
             onAttemptFailed(answer.status(), FailureCodec.decode(answer));
             return;
         }
-        if (answer.hasReadMark()) {
-            markAsRead();
-        }
+
         recordReplySize(answer.value().size());
         int bytes = answer.value().size();
         if (bytes < LargeReplies.MIN_BYTES || isPoll()) {

@@ -32,6 +32,11 @@ public final class ReceiverWait {
         return hasRoom.getAsBoolean();
     }
 
+    /** Returns another entity's wait for the same receiver, which also ends on a condition. */
+    public ReceiverWait orUntil(BooleanSupplier condition) {
+        return new ReceiverWait(() -> condition.getAsBoolean() || hasRoom(), waitOfReceiver);
+    }
+
     /** Records whether the waiting entity has no other tell left that it could handle instead. */
     public void setExhausted(boolean exhausted) {
         isExhausted = exhausted;

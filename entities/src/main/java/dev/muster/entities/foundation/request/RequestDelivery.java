@@ -41,9 +41,6 @@ public record RequestDelivery(
         Extensions skipped) {
     public static final int NO_STAY = 0;
 
-    /** Fits into the room that a frame has beside the largest request. */
-    public static final int MAX_SENT_ASKS_LENGTH = 60_000;
-
     /** The stay in a request that a former owner forwards. It has ended, whichever node the request comes from. */
     public static final int ENDED_STAY = Integer.MAX_VALUE;
     /** Why a request is sent. */
@@ -77,14 +74,6 @@ public record RequestDelivery(
 
     /** The purpose of an ordinary call that has crossed the network from an entity with this {@link SenderHash}. */
     public record CallFromEntity(int senderHash) implements Purpose {}
-
-    /**
-     * The purpose of a tell whose handler has already run on an earlier owner, where its write had to wait.
-     *
-     * @param first the purpose with which it was sent
-     * @param sentAsks the asks that this run has sent, with their outcomes
-     */
-    public record Rerun(Purpose first, String sentAsks) implements Purpose {}
 
     private static final Cbor NO_CONTENT = new Cbor(new byte[0]);
 
@@ -186,25 +175,9 @@ public record RequestDelivery(
 
     /** Returns the purpose that another node gets, which takes the place of the {@link #sender}. */
     public Purpose purposeForOtherNode() {
-        if (sender == null || key != null || firstPurpose() != Purpose.CALL) {
-            return purpose;
-        }
-        Purpose call = new CallFromEntity(SenderHash.of(sender));
-        return purpose instanceof Rerun rerun ? new Rerun(call, rerun.sentAsks()) : call;
-    }
-
-    /** Returns the purpose that the sender has declared. */
-    Purpose firstPurpose() {
-        return purpose instanceof Rerun rerun ? rerun.first() : purpose;
-    }
-
-    /** Returns what {@link #withSentAsks} has added, or an empty text. */
-    public String sentAsks() {
-        return purpose instanceof Rerun rerun ? rerun.sentAsks() : "";
-    }
-
-    public RequestDelivery withSentAsks(String asks) {
-        return withPurpose(new Rerun(firstPurpose(), asks));
+        return sender == null || key != null || purpose != Purpose.CALL
+                ? purpose
+                : new CallFromEntity(SenderHash.of(sender));
     }
 
     public RequestDelivery withPurpose(Purpose newPurpose) {
@@ -270,11 +243,11 @@ public record RequestDelivery(
     }
 
     public boolean isPipeResult() {
-        return firstPurpose() instanceof PipeResult;
+        return purpose instanceof PipeResult;
     }
 
     public @Nullable PipeResult pipeResult() {
-        return firstPurpose() instanceof PipeResult result ? result : null;
+        return purpose instanceof PipeResult result ? result : null;
     }
 
     public boolean isQuery() {
@@ -303,7 +276,6 @@ public record RequestDelivery(
     public int estimatedBytes() {
         return payloadBytes
                 + trace.length()
-                + sentAsks().length()
                 + ContextText.estimateBytes(context)
                 + (replyTo.isOneWay() ? TELL_BYTES : ASK_BYTES);
     }

@@ -55,6 +55,15 @@ public record RequestFailure(
                         + last.getMessage());
     }
 
+    /** Returns the failure of a keyed ask that was not sent, or not sent again, because of a refusal by its entity. */
+    static EntityException behind(Throwable refusal) {
+        boolean isOverload = refusal instanceof EntityException typed && typed.reason() == FailureReason.OVERLOADED;
+        return EntityException.of(
+                isOverload ? FailureReason.OVERLOADED : FailureReason.UNAVAILABLE,
+                RequestOutcome.NOT_APPLIED,
+                "Nothing was done, because the request could not be sent in its order: " + refusal.getMessage());
+    }
+
     /** Returns a copy of a timeout with another duration and outcome. */
     static AskTimeout withWait(AskTimeout last, Duration waited, RequestOutcome outcome) {
         return new AskTimeout(

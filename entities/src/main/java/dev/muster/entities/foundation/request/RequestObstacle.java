@@ -3,9 +3,9 @@ package dev.muster.entities.foundation.request;
 import dev.muster.membership.wire.Pure;
 
 /**
- * The reasons for which an accepted request cannot run now, and what becomes of a tell and of an ask in each case. An ask
- * can be refused, because its caller learns of it. A tell that is refused is lost, so it is counted and logged. ADR 94
- * explains the rows.
+ * The reasons for which an accepted request cannot run now, and what becomes of each {@link InputKind} behind them. An ask
+ * can be refused, because its caller learns of it. A tell that is refused is lost, so it is counted and logged. A row with
+ * two columns gives the fate of a tell and that of everything else, which its source repeats. ADR 94 explains the rows.
  */
 @Pure
 public enum RequestObstacle {
@@ -48,27 +48,34 @@ public enum RequestObstacle {
     /** The store has failed a start or a write, and the request has had no effect. */
     STORE_FAILED(Fate.WAITS, Fate.REFUSED),
 
-    /**
-     * Some release cannot read the request, its result or the entity's data, or has stalled a consumer whose events the request would erase.
-     * The sender repeats an ask until its timeout.
-     */
+    /** Only a newer release can read the entity's data. */
     ROLLOUT(Fate.WAITS, Fate.REFUSED),
-
-    /** The same, but no rollout is in progress that could change it. */
+    /** Only another release could handle the request, and no rollout is in progress. */
     RELEASE_WITHDRAWN(Fate.REFUSED, Fate.REFUSED),
-
-    /** The outbox is full, or an erasure waits for messages in flight. An ask waits until its timeout. */
-    OUTBOX(Fate.WAITS, Fate.WAITS),
     RESTART_BACKOFF(Fate.WAITS, Fate.REFUSED),
-
     /** The entity's own code or data keeps it from starting, or its handlers never succeed. */
     ENTITY_BROKEN(Fate.REFUSED, Fate.REFUSED),
 
-    /** The handler has run, and its write or its outside work may have taken effect. */
-    OUTCOME_UNKNOWN(Fate.REFUSED, Fate.REFUSED);
+    // Behind a blocked request. The columns are a tell, a keyed ask, an ask, a query and a callback. Own work runs.
 
-    /** What becomes of a request. */
+    /** The outbox is full. */
+    OUTBOX(Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.PASSES_IF_STALLED, Fate.RUNS),
+    /** The receiver of the entity's tells has no room. */
+    RECEIVER(Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.PASSES_IF_STALLED, Fate.RUNS),
+    /** Too many pipes are pending. */
+    PIPES(Fate.WAITS, Fate.WAITS, Fate.REFUSED, Fate.REFUSED, Fate.REFUSED),
+    /** A tell needs another release, to which its shard moves. */
+    TELL_NEEDS_RELEASE(Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.PASSES_IF_STALLED, Fate.RUNS),
+    /** An ask needs another release. It holds up nothing, and fails if a later request of its sender runs. */
+    ASK_NEEDS_RELEASE(Fate.RUNS, Fate.RUNS, Fate.RUNS, Fate.RUNS, Fate.RUNS),
+    /** The obstacle has gone, and the requests that waited for it are taking their turns. */
+    EARLIER_REQUESTS(Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.PASSES_IF_STALLED, Fate.RUNS);
+
+    /** What becomes of an input. */
     public enum Fate {
+        RUNS,
+        /** It waits, so that it sees the earlier requests, unless none of them has run for a second. */
+        PASSES_IF_STALLED,
         /** It stays where it is, in order and charged to the memory budget. */
         WAITS,
         /** It goes to the shard's next owner, ahead of its sender's later requests. */
@@ -77,19 +84,51 @@ public enum RequestObstacle {
     }
 
     private final Fate ofTell;
+    private final Fate ofKeyedAsk;
     private final Fate ofAsk;
+    private final Fate ofQuery;
+    private final Fate ofCallback;
+    private final Fate ofOwnWork;
 
-    RequestObstacle(Fate ofTell, Fate ofAsk) {
-        this.ofTell = ofTell;
-        this.ofAsk = ofAsk;
+    RequestObstacle(Fate ofTell, Fate ofOthers) {
+        this(ofTell, ofOthers, ofOthers, ofOthers, ofOthers, ofOthers);
     }
 
-    /** Polls and outbox messages count as asks, because their senders repeat them. */
+    RequestObstacle(Fate ofTell, Fate ofKeyedAsk, Fate ofAsk, Fate ofQuery, Fate ofCallback) {
+        this(ofTell, ofKeyedAsk, ofAsk, ofQuery, ofCallback, Fate.RUNS);
+    }
+
+    RequestObstacle(Fate ofTell, Fate ofKeyedAsk, Fate ofAsk, Fate ofQuery, Fate ofCallback, Fate ofOwnWork) {
+        this.ofTell = ofTell;
+        this.ofKeyedAsk = ofKeyedAsk;
+        this.ofAsk = ofAsk;
+        this.ofQuery = ofQuery;
+        this.ofCallback = ofCallback;
+        this.ofOwnWork = ofOwnWork;
+    }
+
+    public Fate fateOf(InputKind kind) {
+        return switch (kind) {
+            case TELL -> ofTell;
+            case KEYED_ASK -> ofKeyedAsk;
+            case ASK -> ofAsk;
+            case QUERY -> ofQuery;
+            case CALLBACK -> ofCallback;
+            case OWN_WORK -> ofOwnWork;
+        };
+    }
+
+    /** For the rows with two columns. */
     public Fate fateOf(boolean isTell) {
         return isTell ? ofTell : ofAsk;
     }
 
     public boolean letsWait(boolean isTell) {
         return fateOf(isTell) == Fate.WAITS;
+    }
+
+    /** Returns whether this is back-pressure, which ends when the entity's earlier work does. */
+    public boolean isLackOfRoom() {
+        return this == OUTBOX || this == RECEIVER || this == PIPES;
     }
 }

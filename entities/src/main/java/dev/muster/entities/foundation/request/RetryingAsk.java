@@ -7,6 +7,7 @@ import dev.muster.sharding.EntityException;
 import dev.muster.sharding.FailureReason;
 import dev.muster.sharding.RequestOutcome;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -17,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Retries an ask until it succeeds, fails permanently or times out. This is safe only for requests with an idempotency
- * key.
+ * key. Its {@link CallOrder}, if it has one, decides when a refused attempt is repeated.
  *
  * @param <R> the reply type
  */
-public final class RetryingAsk<R> {
+public final class RetryingAsk<R> extends CallOrder.Member {
     /** After this time the request or its reply is considered lost, and the ask is retried. */
     private static final Duration MAX_ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
 
@@ -44,6 +45,9 @@ public final class RetryingAsk<R> {
 
     /** Whether the handler has run for an attempt, and has deferred a reply that never came. */
     private volatile boolean wasParked;
+
+    /** Whether an attempt has timed out, after which the call has no place in the order. */
+    private volatile boolean hasTimedOut;
 
     /** Makes the attempts of one request. */
     @FunctionalInterface
@@ -73,13 +77,27 @@ public final class RetryingAsk<R> {
     }
 
     public CompletionStage<R> start() {
-        startAttemptAfter(0);
+        CallOrder order = order();
+        Throwable refusalOfEarlier = order == null ? null : order.beforeFirstAttempt(this);
+        if (refusalOfEarlier == null) {
+            startAttemptAfter(0);
+        } else {
+            retryLater(0, 1, RequestFailure.behind(refusalOfEarlier), true);
+        }
         return result;
+    }
+
+    /** Sets what has to run before a thread blocks on the result. Must be called before {@link #start}. */
+    public void setBeforeWaitAction(Runnable action) {
+        result.beforeWaitAction = action;
     }
 
     /** Like {@link #start()}, and runs {@code whenDone} once the result has completed in any way. */
     CompletionStage<R> start(Runnable whenDone) {
-        CompletionStage<R> unused = result.whenComplete((reply, failure) -> whenDone.run());
+        CompletionStage<R> unused = result.whenComplete((reply, failure) -> {
+            result.beforeWaitAction = null;
+            whenDone.run();
+        });
         try {
             return start();
         } catch (RuntimeException | Error thrown) {
@@ -104,6 +122,10 @@ public final class RetryingAsk<R> {
         if (number == GIVEN_UP || result.isDone()) {
             return;
         }
+        CallOrder order = order();
+        if (order != null) {
+            order.onSentOutOfTurn(this);
+        }
         if (result.currentAttempt instanceof PendingAsk<?> replaced) {
             if (replaced.wasParked()) {
                 wasParked = true;
@@ -125,35 +147,109 @@ public final class RetryingAsk<R> {
 
     @SuppressWarnings("NullAway") // The reply is null only if its type is Void.
     private void onAttemptCompleted(int number, @Nullable R reply, @Nullable Throwable failure) {
+        noteOutcome(failure);
+        boolean waits = false;
         if (number == latestAttempt.get()) {
             if (result.currentAttempt instanceof ObservedReply<?> attempt) {
                 result.setReplyBytes(attempt.replyBytes());
             }
+            boolean isReserved = result.currentAttempt instanceof PendingAsk<?> attempt && attempt.isPositionReserved();
             result.currentAttempt = null;
+            waits = updateOrder(failure, isReserved);
         }
         if (failure == null) {
             result.complete(reply);
-            return;
+        } else if (isRetryable(failure)) {
+            retryLater(number, number, failure, waits);
+        } else {
+            giveUp(number, failure);
         }
-        if (isAmbiguous(failure)) {
+    }
+
+    private void noteOutcome(@Nullable Throwable failure) {
+        if (failure != null && isAmbiguous(failure)) {
             lastAmbiguousFailure = failure;
         } else if (failure instanceof EntityException typed && typed.outcome() == RequestOutcome.UNKNOWN) {
             wasParked = true; // No other failure with an unknown outcome is retried.
         }
+    }
+
+    /** Reports the end of an attempt, and returns whether the next one has to wait for its turn. */
+    private boolean updateOrder(@Nullable Throwable failure, boolean isReserved) {
+        CallOrder order = order();
+        if (order == null) {
+            return false;
+        }
+        boolean isRetried = failure != null && isRetryable(failure);
+        boolean wasRefused = failure instanceof EntityException typed
+                && typed.outcome() == RequestOutcome.NOT_APPLIED
+                && (isRetried || typed.reason() == FailureReason.OVERTAKEN);
+        if (!wasRefused || isReserved) {
+            order.onAccepted(this);
+        }
+        hasTimedOut |= failure instanceof AskTimeout;
+        if (failure != null && isRetried && !isReserved && !hasTimedOut) {
+            order.onRefused(this, failure);
+            return true;
+        }
+        if (order.onAttemptEnded(this)) {
+            asks.executor().execute(() -> releaseWaiting(order)); // This thread may be running an entity.
+        }
+        return false;
+    }
+
+    private static void releaseWaiting(CallOrder order) {
+        for (CallOrder.Member next = order.release(); next != null; next = order.release()) {
+            RetryingAsk<?> call = (RetryingAsk<?>) next;
+            int number = call.latestAttempt.get();
+            if (order.isOvertaken(call) && !call.mayHaveRun()) {
+                call.giveUp(number, RequestFailure.behind(order.lastRefusal()));
+            } else if (number != GIVEN_UP) {
+                call.startAttemptAfter(number);
+            }
+        }
+    }
+
+    private boolean mayHaveRun() {
+        return wasParked || lastAmbiguousFailure != null;
+    }
+
+    /**
+     * Follows an attempt with another after a backoff, or gives up if too little time remains.
+     *
+     * @param backoffs how many backoffs there have been, including this one
+     * @param waits whether the call is waiting in its {@link CallOrder}
+     */
+    private void retryLater(int number, int backoffs, Throwable failure, boolean waits) {
         long delayNanos = AskBackoff.delayNanos(
-                number,
+                backoffs,
                 deadlineNanos - asks.platform().nanoTime(),
                 asks.platform().random().nextDouble());
-        if (!isRetryable(failure) || delayNanos == AskBackoff.NO_RETRY) {
+        if (delayNanos == AskBackoff.NO_RETRY) {
             giveUp(number, failure);
-        } else {
-            asks.schedule(delayNanos, () -> startAttemptAfter(number), () -> giveUp(number, failure));
+            return;
+        }
+        asks.schedule(
+                delayNanos,
+                waits ? () -> takeTurn(number, backoffs, failure) : () -> startAttemptAfter(number),
+                () -> giveUp(number, failure));
+    }
+
+    private void takeTurn(int number, int backoffs, Throwable failure) {
+        if (number != latestAttempt.get()) {
+            return;
+        }
+        switch (Objects.requireNonNull(order()).onBackoffEnded(this, mayHaveRun())) {
+            case SEND -> startAttemptAfter(number);
+            case WAIT -> retryLater(number, backoffs + 1, failure, true);
+            case FAIL -> giveUp(number, failure);
+            case NONE -> {}
         }
     }
 
     /** Fails the ask. A failure that describes only the last attempt must not hide that an earlier one may have run. */
     private void giveUp(int number, Throwable lastFailure) {
-        if (!latestAttempt.compareAndSet(number, GIVEN_UP)) {
+        if (number == GIVEN_UP || !latestAttempt.compareAndSet(number, GIVEN_UP)) {
             return;
         }
         Throwable ambiguous = lastAmbiguousFailure;
@@ -201,6 +297,9 @@ public final class RetryingAsk<R> {
         private final Platform platform;
         private volatile @Nullable CompletionStage<R> currentAttempt;
 
+        /** Only the thread that has set it needs to see it. */
+        private @Nullable Runnable beforeWaitAction;
+
         Result(Platform platform, @Nullable ObservedActivity activity) {
             super(activity);
             this.platform = platform;
@@ -215,6 +314,15 @@ public final class RetryingAsk<R> {
         private long prepareToWait(long timeoutNanos) {
             if (currentAttempt instanceof PendingAsk<?> attempt && !attempt.isDone()) {
                 attempt.prepareToWait();
+            }
+            Runnable action = beforeWaitAction;
+            beforeWaitAction = null;
+            try {
+                if (action != null && !isDone()) {
+                    action.run();
+                }
+            } catch (IllegalStateException forbidden) {
+                completeExceptionally(forbidden);
             }
             return platform().beforeBlocking(this, timeoutNanos);
         }

@@ -22,7 +22,7 @@ public final class SenderHash {
         if (sender != null) {
             return of(sender);
         }
-        if (delivery.firstPurpose() instanceof RequestDelivery.CallFromEntity call) {
+        if (delivery.purpose() instanceof RequestDelivery.CallFromEntity call) {
             return call.senderHash();
         }
         RequestFingerprint fingerprint = delivery.key() instanceof IdempotencyKey key ? key.fingerprint() : null;

@@ -48,17 +48,25 @@ public final class WaitingTellCharge {
         return bytes + moreBytes <= room(budget);
     }
 
-    public void update(RequestObstacle reason, int tellCount, long tellBytes) {
+    /** Returns how many of the tells wait for room. */
+    public int blockedCount() {
+        return gauge == counters.tellsAwaitingOutbox ? count : 0;
+    }
+
+    /** Replaces the charge. The reason may be null if there are no tells. */
+    public void update(@Nullable RequestObstacle reason, int tellCount, long tellBytes) {
         if (gauge != null) {
             gauge.add(-count);
         }
-        gauge = switch (reason) {
-            case NO_LEASE -> counters.tellsAwaitingLease;
-            case STORE_FAILED -> counters.tellsAwaitingStore;
-            case ROLLOUT -> counters.tellsAwaitingRollout;
-            case OUTBOX -> counters.tellsAwaitingOutbox;
-            default -> throw new AssertionError(reason + " has no gauge");
-        };
+        gauge = reason == null
+                ? counters.tellsAwaitingOutbox
+                : switch (reason) {
+                    case NO_LEASE -> counters.tellsAwaitingLease;
+                    case STORE_FAILED -> counters.tellsAwaitingStore;
+                    case ROLLOUT, TELL_NEEDS_RELEASE, ASK_NEEDS_RELEASE -> counters.tellsAwaitingRollout;
+                    case OUTBOX, RECEIVER, PIPES -> counters.tellsAwaitingOutbox;
+                    default -> throw new AssertionError(reason + " has no gauge");
+                };
         gauge.add(tellCount);
         count = tellCount;
         long total = tellBytes == 0 ? 0 : tellBytes + HOLDER_BYTES;

@@ -52,6 +52,9 @@ public final class Feeds {
 
     @SuppressWarnings("unchecked") // The protocol decodes only its own events.
     private static <V> Update<V> decodeEvent(PollTarget target, FeedPosition position, EncodedValue stored) {
+        if (!target.protocol().hasEvent(stored.name())) {
+            return new Update.Gap<>(position, Update.GapReason.UNREADABLE);
+        }
         // An upcast may return null, which readers of the event log also see as a gap.
         Decoded decoded = target.protocol().decodeEvent(stored);
         V event = (V) decoded.valueEvenIfPartial();

@@ -82,18 +82,6 @@ class FailureCodecTest {
                         UNKNOWN,
                         null),
                 arguments(
-                        returned(ReturnCause.WRITE_POSTPONED),
-                        frame(MAY_HAVE_RUN, 7, "T [a] cannot yet store the write that its reply depends on"),
-                        UNAVAILABLE,
-                        UNKNOWN,
-                        null),
-                arguments(
-                        returned(ReturnCause.WRITE_DISCARDED),
-                        frame(MAY_HAVE_RUN, 7, "T [a] has discarded the write that its reply depended on"),
-                        UNAVAILABLE,
-                        UNKNOWN,
-                        null),
-                arguments(
                         returned(ReturnCause.SUPERSEDED),
                         frame(MAY_HAVE_RUN, 7, "T [a] has received a later message"),
                         UNAVAILABLE,
@@ -154,7 +142,7 @@ class FailureCodecTest {
     }
 
     private static EncodedReply overtaken(String text) {
-        return EncodedReply.failure(ReplyStatus.NOT_OWNER, FailureCodec.overtakenText(text));
+        return FailureCodec.overtaken(text);
     }
 
     private static EncodedReply returned(ReturnCause cause) {

@@ -46,16 +46,16 @@ public final class Database implements AutoCloseable {
     private final Runnable onUnknownOutcome;
     private final SharedConnections connections;
     private final Logins logins = new Logins();
-    private final List<RequestQueue> queues = new ArrayList<>();
+    private final List<WorkerQueue> queues = new ArrayList<>();
     private final List<Worker> workers = new ArrayList<>();
-    private final RequestQueue writes;
-    private final RequestQueue fences;
-    private final RequestQueue reads;
-    private final RequestQueue cleanup;
-    private final RequestQueue control;
+    private final WorkerQueue writes;
+    private final WorkerQueue fences;
+    private final WorkerQueue reads;
+    private final WorkerQueue cleanup;
+    private final WorkerQueue control;
     private final Worker controlWorker;
-    private final RequestQueue viewWrites;
-    private final RequestQueue viewQueries;
+    private final WorkerQueue viewWrites;
+    private final WorkerQueue viewQueries;
     private final AtomicBoolean hasStartedViewWorkers = new AtomicBoolean();
     private final AtomicReference<@Nullable StoreFault> loss = new AtomicReference<>();
     private final CompletableFuture<StoreFault> writesLost = new CompletableFuture<>();
@@ -105,35 +105,35 @@ public final class Database implements AutoCloseable {
     }
 
     /** Events and states. */
-    public RequestQueue writes() {
+    public WorkerQueue writes() {
         return writes;
     }
 
     /** The fences that recoveries acquire. */
-    public RequestQueue fences() {
+    public WorkerQueue fences() {
         return fences;
     }
 
-    public RequestQueue reads() {
+    public WorkerQueue reads() {
         return reads;
     }
 
     /** Snapshots and deletions. They share one thread, so that a deletion does not overtake an earlier save. */
-    public RequestQueue cleanup() {
+    public WorkerQueue cleanup() {
         return cleanup;
     }
 
     /** The cluster record and the numbering of the event log. */
-    public RequestQueue control() {
+    public WorkerQueue control() {
         return control;
     }
 
-    RequestQueue viewWrites() {
+    WorkerQueue viewWrites() {
         startViewWorkers();
         return viewWrites;
     }
 
-    RequestQueue viewQueries() {
+    WorkerQueue viewQueries() {
         startViewWorkers();
         return viewQueries;
     }
@@ -340,8 +340,8 @@ public final class Database implements AutoCloseable {
         }
     }
 
-    private RequestQueue addGroup(String name, Use use, int workerCount) {
-        RequestQueue queue = new RequestQueue(settings);
+    private WorkerQueue addGroup(String name, Use use, int workerCount) {
+        WorkerQueue queue = new WorkerQueue(settings);
         queues.add(queue);
         for (int i = 1; i <= workerCount; i++) {
             workers.add(new Worker(this, threads, queue, use, name + "-" + i));

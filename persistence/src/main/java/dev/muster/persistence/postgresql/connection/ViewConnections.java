@@ -27,7 +27,7 @@ public interface ViewConnections {
     }
 
     /** A task in one of a store's queues. */
-    record QueuedTask<R>(Task<R> task) implements RequestQueue.Task<R> {
+    record QueuedTask<R>(Task<R> task) implements WorkerQueue.Task<R> {
         @Override
         public R run(Session session) throws SQLException {
             return task.run(session::queryNamed);
@@ -54,7 +54,7 @@ public interface ViewConnections {
         return new ViewConnections() {
             @Override
             public <R> CompletableFuture<R> run(Purpose purpose, long deadlineNanos, Task<R> task) {
-                RequestQueue queue = switch (purpose) {
+                WorkerQueue queue = switch (purpose) {
                     case WRITE -> database.viewWrites();
                     case QUERY -> database.viewQueries();
                     case LISTING -> database.reads();

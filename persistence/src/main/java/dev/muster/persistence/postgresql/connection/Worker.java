@@ -37,7 +37,7 @@ final class Worker {
 
     private final NodeThreads threads;
     private final Database database;
-    private final RequestQueue queue;
+    private final WorkerQueue queue;
     private final SharedConnections connections;
     private final SharedConnections.Use use;
     private final WriteCounter counter = new WriteCounter();
@@ -55,7 +55,7 @@ final class Worker {
     /** A statement that had no effect, with the obstacle if it can be repeated. */
     private record Rollback(SQLException error, @Nullable Obstacle obstacle) {}
 
-    Worker(Database database, NodeThreads threads, RequestQueue queue, SharedConnections.Use use, String name) {
+    Worker(Database database, NodeThreads threads, WorkerQueue queue, SharedConnections.Use use, String name) {
         this.database = database;
         this.queue = queue;
         this.connections = database.connections();

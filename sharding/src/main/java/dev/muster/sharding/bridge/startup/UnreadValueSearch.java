@@ -96,7 +96,7 @@ public final class UnreadValueSearch {
                     events.put(entry.sequenceNr(), stored.event());
                 }
             });
-            events.values().forEach(event -> count(id, protocol.readWithoutUpcast(event), counts));
+            events.values().forEach(event -> countEvent(id, event, counts));
         }
         if (!hasFirstEntry.get() && rollout.unreadValues().hasNewerFields()) {
             readSnapshot(id, firstNr).ifPresent(state -> count(id, protocol.decodeState(state), counts));
@@ -116,11 +116,20 @@ public final class UnreadValueSearch {
                 .map(snapshot -> ((StoredState) snapshot.snapshot()).state());
     }
 
+    private void countEvent(String id, EncodedValue event, Map<String, Long> counts) {
+        if (protocol.hasEvent(event.name())) {
+            count(id, protocol.readWithoutUpcast(event), counts);
+        } else {
+            rollout.unreadValues()
+                    .findNewerEvent(protocol, id, event)
+                    .ifPresent(unread -> counts.merge(unread.displayName(), 1L, Long::sum));
+        }
+    }
+
     private void count(String id, Decoded stored, Map<String, Long> counts) {
         rollout.unreadValues()
                 .count(protocol, id, stored)
-                .forEach((component, count) ->
-                        counts.merge(component.recordName() + "." + component.name(), (long) count, Long::sum));
+                .forEach((component, count) -> counts.merge(component.displayName(), (long) count, Long::sum));
     }
 
     /** Thread safe. */

@@ -1,5 +1,6 @@
 package dev.muster.sharding.cluster.release;
 
+import com.typesafe.config.Config;
 import dev.muster.entityapi.protocol.OtherRelease;
 import dev.muster.entityapi.protocol.ProtocolRegistry;
 import dev.muster.entityapi.protocol.RolloutGuard;
@@ -47,6 +48,7 @@ public final class ReleaseManager {
     private volatile ReleaseContract appliedContract = ReleaseContract.EMPTY;
 
     private volatile boolean differsFromContract;
+    private volatile boolean keepsRollback;
 
     /** The protocol hashes of the members that run other releases. */
     @GuardedBy("this")
@@ -91,6 +93,8 @@ public final class ReleaseManager {
                 ProtocolRegistry.of(system)::rollout,
                 new DurableContractStore(system),
                 NodeThreads.of(system).delayed(Duration.ofMillis(RETRY_MILLIS)));
+        Config config = system.settings().config();
+        keepsRollback = config.hasPath("muster.keep-rollback") && config.getBoolean("muster.keep-rollback");
     }
 
     /** Creates a manager that schedules the retries of failed store operations on {@code retryExecutor}. */
@@ -246,6 +250,7 @@ public final class ReleaseManager {
                 areMembersKnown ? memberHashes : contract.joinedReleases().keySet();
         for (TypeProtocol type : protocols()) {
             RolloutGuard rollout = rollouts.apply(type.name());
+            rollout.setKeepsRollback(keepsRollback);
             rollout.setOtherReleases(others);
             rollout.setHasOtherMembers(!memberHashes.isEmpty());
             rollout.unreadValues()

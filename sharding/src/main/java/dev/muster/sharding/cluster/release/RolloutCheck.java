@@ -68,14 +68,16 @@ public final class RolloutCheck {
 
     /**
      * Returns one message for each new event or state version that the previous release cannot read and that has no
-     * downcast. Requests that would store it must wait until the rollout is over, even if the previous release has
-     * them.
+     * downcast.
      */
     static List<String> findMissingDowncasts(EntitySchema previous, TypeProtocol protocol) {
         return protocol.findVersionsWithoutDowncast(previous).stream()
                 .map(name -> protocol.name() + ": members of the previous release cannot read the new version of "
-                        + name + ", so requests that store it wait until the rollout is over; declare downcast(...) "
-                        + "or downcastState(...) to store it in the old version until then")
+                        + name
+                        + (protocol.isEventSourced()
+                                ? ", so an entity that stores it needs this release"
+                                : ", so it cannot be stored until the rollout is over")
+                        + "; declare downcast(...) or downcastState(...) to store it in the old version until then")
                 .toList();
     }
 

@@ -64,7 +64,7 @@ final class QueueHandBack {
     private boolean tryHandBack(RequestDelivery delivery, Set<NodeId> members) {
         RequestObstacle obstacle = obstacleOf(delivery, members);
         return switch (obstacle.fateOf(delivery.isTell())) {
-            case WAITS -> false;
+            case WAITS, RUNS, PASSES_IF_STALLED -> false;
             case MOVES -> {
                 move(delivery, obstacle, members);
                 yield true;

@@ -21,7 +21,6 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
     private final TypeProtocol protocol;
     private final ProtocolRegistry protocols;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
-    private volatile boolean isRead;
 
     /**
      * The time that was left when the request was sent, or a negative value if the sender did not include it.
@@ -125,13 +124,8 @@ public final class RemoteAsk implements ExpiringAsk, RemoteSender {
         if (isAnswered.compareAndSet(false, true)) {
             EncodedReply answer =
                     EncodedReply.encode(protocols, protocol, request, value, replyStream.receiver()::messageLimit);
-            replyStream.sendReply(correlationId, isRead ? answer.markedAsRead() : answer);
+            replyStream.sendReply(correlationId, answer);
         }
-    }
-
-    @Override
-    public void markAsRead() {
-        isRead = true;
     }
 
     @Override

@@ -69,9 +69,6 @@ public final class StreamItemCodec {
     /** The code of the purpose that is followed by the hash of its sender. */
     private static final int CALL_FROM_ENTITY = 4;
 
-    /** The code that is followed by the asks of an earlier run, and then by the purpose itself. */
-    private static final int RERUN = 5;
-
     private static final List<LeaveStatus.Stage> STAGES = List.of(LeaveStatus.Stage.values());
 
     /** The maximum size of a chunked message: the largest value plus room for the names and headers. */
@@ -273,9 +270,7 @@ public final class StreamItemCodec {
     }
 
     private static void writePurpose(Purpose purpose, FrameWriter out) {
-        if (purpose instanceof RequestDelivery.Rerun rerun) {
-            writePurpose(rerun.first(), out.writeVarint(RERUN).writeString(rerun.sentAsks()));
-        } else if (purpose instanceof RequestDelivery.PipeResult result) {
+        if (purpose instanceof RequestDelivery.PipeResult result) {
             out.writeVarint(PIPE_RESULT).writeZigzag(result.epoch()).writeZigzag(result.otherEpoch());
         } else if (purpose instanceof RequestDelivery.CallFromEntity call) {
             out.writeVarint(CALL_FROM_ENTITY).writeVarint(call.senderHash());
@@ -286,14 +281,6 @@ public final class StreamItemCodec {
 
     private static Purpose readPurpose(FrameReader in) {
         long code = in.readVarint();
-        if (code == RERUN) {
-            String sentAsks = in.readString(RequestDelivery.MAX_SENT_ASKS_LENGTH);
-            return new RequestDelivery.Rerun(readPurposeOfCode(in.readVarint(), in), sentAsks);
-        }
-        return readPurposeOfCode(code, in);
-    }
-
-    private static Purpose readPurposeOfCode(long code, FrameReader in) {
         if (code == PIPE_RESULT) {
             return new RequestDelivery.PipeResult(in.readZigzag(), in.readZigzag());
         }

@@ -235,7 +235,6 @@ final class SimulatedNetwork {
         private final SimulatedGateway target;
         private final long timeoutMillis;
         private boolean isAnswered;
-        private boolean isRead;
 
         NetworkReplyTo(Message message, SimulatedGateway target) {
             this.message = message;
@@ -248,12 +247,7 @@ final class SimulatedNetwork {
             ProtocolRegistry protocols = target.node().protocols();
             EncodedReply answer =
                     EncodedReply.encode(protocols, target.protocol(), requestClass, value, protocols::messageLimit);
-            replyEncoded(isRead ? answer.markedAsRead() : answer);
-        }
-
-        @Override
-        public void markAsRead() {
-            isRead = true;
+            replyEncoded(answer);
         }
 
         @Override

@@ -60,16 +60,6 @@ class StreamItemCodecTest {
     }
 
     @Test
-    void a_tell_takes_the_asks_of_its_earlier_run_along_and_keeps_its_purpose() {
-        RequestDelivery result = ASK.withReplyTo(ReplyTo.IGNORE).withPurpose(new RequestDelivery.PipeResult(-7, 9));
-
-        RequestDelivery received = transmit(result.withSentAsks("first").withSentAsks("asks"));
-
-        assertThat(received.sentAsks()).isEqualTo("asks");
-        assertThat(received.pipeResult()).isEqualTo(result.purpose());
-    }
-
-    @Test
     void the_mark_of_a_pipe_result_survives_a_hand_back() {
         RequestDelivery tell = ASK.withReplyTo(ReplyTo.IGNORE);
         RequestDelivery result = tell.withPurpose(new RequestDelivery.PipeResult(-7, 9));

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * batches grow with the load and a lone request waits for no timer. Lanes take turns. A lane whose table is locked is
  * paused as a whole, while a request whose row is locked is held back alone, with those that must not overtake it.
  */
-public final class RequestQueue {
+public final class WorkerQueue {
     private static final int MAX_QUEUED_REQUESTS = 100_000;
     private static final long MAX_BATCH_BYTES = 2 << 20;
 
@@ -63,7 +63,7 @@ public final class RequestQueue {
     @GuardedBy("this")
     private @Nullable String closedReason;
 
-    RequestQueue(PostgresqlSettings settings) {
+    WorkerQueue(PostgresqlSettings settings) {
         this.settings = settings;
     }
 
