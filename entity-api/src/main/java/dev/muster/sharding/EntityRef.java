@@ -95,7 +95,8 @@ public interface EntityRef<E extends Entity<E>> {
      * <p>The key belongs to the contents and the {@link RequestContext} of its first request. A request with other
      * contents or another context does not run, and fails with the reason {@link FailureReason#KEY_REUSED}.
      *
-     * <p>An entity remembers each key for one hour ({@code muster.once.remember}). If you might retry later than that, use
+     * <p>An entity keeps the reply for one hour ({@code muster.once.remember}), and then refuses the key with
+     * {@link RequestForgotten} until 24 hours have passed. If you might retry later than that, use
      * {@link #once(String, Instant)}, or the request could run again.
      *
      * @param key identifies one request to this entity, such as an order number; 1 to 200 characters
@@ -107,7 +108,7 @@ public interface EntityRef<E extends Entity<E>> {
     }
 
     /**
-     * Like {@link #once(String)}, for a retry that may come after the entity has discarded the stored reply. In that
+     * Like {@link #once(String)}, for a retry that may come after the entity has forgotten the key. In that
      * case the request fails with {@link RequestForgotten} instead of running a second time.
      *
      * @param firstTried the time of the first attempt with this key; store it together with the key

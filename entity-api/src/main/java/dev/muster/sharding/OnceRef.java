@@ -26,8 +26,8 @@ public interface OnceRef<E extends Entity<E>> {
      *
      * @param timeout the total time for all attempts
      * @return a stage that completes with the reply or fails with an {@link EntityException}, as for
-     *     {@link EntityRef#ask(Request)}. It fails with {@link RequestForgotten} if the key is older than the replies
-     *     that the entity still keeps. Callbacks should not block
+     *     {@link EntityRef#ask(Request)}. It fails with {@link RequestForgotten} if the key may have been used and
+     *     its reply is gone. Callbacks should not block
      */
     <R> CompletionStage<R> ask(Request<E, R> request, Duration timeout);
 

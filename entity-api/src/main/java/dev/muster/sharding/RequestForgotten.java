@@ -1,9 +1,9 @@
 package dev.muster.sharding;
 
 /**
- * Indicates that a request's {@linkplain EntityRef#once(String, java.time.Instant) idempotency key} is older than the
- * replies that the entity still keeps, so Muster cannot determine whether the request has already run. It did not run
- * this time. Do not retry it; check the entity's state instead.
+ * Indicates that a request's {@linkplain EntityRef#once(String) idempotency key} has been used and its reply has expired or been
+ * erased, or that the key is too old for the entity to check. The request did not run this time, but may have run before.
+ * Do not retry it; check the entity's state instead.
  *
  * <p>A keyed request also fails in this way if it has started a pipe, and its {@linkplain Waiting deferred reply} was lost.
  */

@@ -137,16 +137,14 @@ public final class DeliveryState {
     /**
      * Returns what has to stay of the idempotency keys when the entity is erased: their marks, and the archive's index. The
      * record is to be applied to a state without replies. It has no key, reply or fingerprint, and cannot decrypt any.
-     *
-     * @param ofErasingWrite the replies that the erasing write would have stored
      */
-    public DeliveryRecord keysAfterErasure(List<StoredReply> ofErasingWrite) {
-        return repliesOrEmpty().toErasedRecord(ofErasingWrite);
+    public DeliveryRecord keysAfterErasure() {
+        return repliesOrEmpty().toErasedRecord();
     }
 
     /** Returns the time from which nothing of {@link #keysAfterErasure} is needed, or 0 if that is empty. */
-    public long keysExpireAtMillis(List<StoredReply> ofErasingWrite) {
-        return repliesOrEmpty().marksExpireAtMillis(ofErasingWrite);
+    public long keysExpireAtMillis() {
+        return repliesOrEmpty().marksExpireAtMillis();
     }
 
     private StoredReplies repliesOrEmpty() {
@@ -176,7 +174,7 @@ public final class DeliveryState {
      * record is empty if it has none of these.
      */
     public DeliveryRecord toTombstone() {
-        DeliveryRecord keys = keysAfterErasure(List.of());
+        DeliveryRecord keys = keysAfterErasure();
         List<DeliveryEntry> entries = new ArrayList<>(keys.entries());
         if (outbox != null) {
             entries.addAll(outbox.entriesAfterErasure());
@@ -197,7 +195,7 @@ public final class DeliveryState {
 
     /** Returns whether an erased entity needs anything of this state. */
     public boolean isNeededAsTombstone() {
-        return hasMessages() || keysExpireAtMillis(List.of()) > clock.earliestMillis();
+        return hasMessages() || keysExpireAtMillis() > clock.earliestMillis();
     }
 
     /** Forgets what a stored tombstone has left out, so that a new entity's first write stores it anew. */

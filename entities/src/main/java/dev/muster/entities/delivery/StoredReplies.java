@@ -330,8 +330,8 @@ public final class StoredReplies {
     }
 
     /** See {@link DeliveryState#keysAfterErasure}. */
-    DeliveryRecord toErasedRecord(List<StoredReply> ofErasingWrite) {
-        if (marksExpireAtMillis(ofErasingWrite) == 0) {
+    DeliveryRecord toErasedRecord() {
+        if (marksExpireAtMillis() == 0) {
             return DeliveryRecord.EMPTY;
         }
         // An index in the first format cannot be searched without the secret of the replies, so it goes with them.
@@ -343,21 +343,20 @@ public final class StoredReplies {
         return new DeliveryRecord(
                 evictedBeforeMillis,
                 List.of(),
-                List.of(archive.withMarks(
-                        marks.plus(repliesToMark(ofErasingWrite).toList()))));
+                List.of(archive.withMarks(marks.plus(repliesToMark().toList()))));
     }
 
     /** See {@link DeliveryState#keysExpireAtMillis}. */
-    long marksExpireAtMillis(List<StoredReply> ofErasingWrite) {
-        long latestMillis = repliesToMark(ofErasingWrite)
+    long marksExpireAtMillis() {
+        long latestMillis = repliesToMark()
                 .mapToLong(StoredReply::repliedAtMillis)
                 .reduce(Math.max(evictedBeforeMillis, marks.latestUsedAtMillis()), Math::max);
         latestMillis = Math.max(latestMillis, head == null ? 0 : head.latestUsedAtMillis());
         return latestMillis == 0 ? 0 : latestMillis + retention.markAge().toMillis() + 1;
     }
 
-    private Stream<StoredReply> repliesToMark(List<StoredReply> ofErasingWrite) {
-        return Stream.of(archived.values(), unarchived.values(), ofErasingWrite)
+    private Stream<StoredReply> repliesToMark() {
+        return Stream.of(archived.values(), unarchived.values())
                 .flatMap(Collection::stream)
                 .filter(StoredReplies::needsMark);
     }

@@ -7,7 +7,6 @@ import dev.muster.entities.delivery.WakeupSchedule;
 import dev.muster.entities.lifecycle.Input;
 import dev.muster.entities.storage.EntityStorage;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +53,7 @@ final class Tombstone {
 
     /** The marks expire by a clock that does not jump, and a wake-up is due by the wall clock. */
     static long expiryMillis(DeliveryTracker tracker, EntityMailbox mailbox) {
-        long remainingMillis = Objects.requireNonNull(tracker.state()).keysExpireAtMillis(List.of())
+        long remainingMillis = Objects.requireNonNull(tracker.state()).keysExpireAtMillis()
                 - mailbox.platform().earliestMillis();
         return mailbox.platform().currentTimeMillis()
                 + Math.max(0, remainingMillis)

@@ -255,7 +255,7 @@ class ReplyArchiveTest {
         addKeys(1000, Duration.ZERO);
         restart();
 
-        state.keysAfterErasure(List.of());
+        state.keysAfterErasure();
         assertThat(blobs.reads).isZero();
         erase();
 
@@ -293,7 +293,7 @@ class ReplyArchiveTest {
     @Test
     void the_marks_of_an_erasure_end_at_the_announced_time() {
         addKeys(1000, Duration.ZERO);
-        long expiryMillis = state.keysExpireAtMillis(List.of());
+        long expiryMillis = state.keysExpireAtMillis();
         assertThat(expiryMillis - nowMillis).isBetween(86_400_000L, 86_401_000L);
         erase();
 
@@ -358,7 +358,7 @@ class ReplyArchiveTest {
     }
 
     private void erase() {
-        DeliveryRecord remains = state.keysAfterErasure(List.of());
+        DeliveryRecord remains = state.keysAfterErasure();
         archive.discard(false);
         state = newState();
         state.apply(remains);
