@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The base class of all entities. An entity is an object that is addressed by its type and id, runs on exactly one node
@@ -98,7 +99,7 @@ public abstract class Entity<E extends Entity<E>> {
      *
      * <p>If the function throws {@link RequestRejected} or its stage fails with that, the call is rejected. Any other failure,
      * a rejection whose outcome is unknown, and a stage that takes longer than a minute count as a failed attempt, which is
-     * retried with a backoff.
+     * retried with a backoff. After a {@link RetryAfter}, the retry waits at least for its delay.
      *
      * @param type a request of this entity whose reply type is the service's result. It is stored and changed between
      *     releases like an outbox message. It cannot be sent or scheduled
@@ -111,8 +112,25 @@ public abstract class Entity<E extends Entity<E>> {
     // Not final, because an existing subclass may already declare this method.
     protected <R, Q extends Request<E, R>> void onCall(
             Class<Q> type, BiFunction<? super Q, String, ? extends CompletionStage<R>> service) {
+        addService(type, null, service);
+    }
+
+    /**
+     * Like {@link #onCall(Class, BiFunction)}, for a service with a quota. Each attempt waits for a permit of the limit,
+     * which it shares with all calls and workflow steps that use the same name. Waiting costs no write.
+     */
+    protected <R, Q extends Request<E, R>> void onCall(
+            Class<Q> type, RateLimit limit, BiFunction<? super Q, String, ? extends CompletionStage<R>> service) {
+        addService(type, Objects.requireNonNull(limit, "the limit of onCall must not be null"), service);
+    }
+
+    private <Q> void addService(
+            Class<Q> type,
+            @Nullable RateLimit limit,
+            BiFunction<? super Q, String, ? extends CompletionStage<?>> service) {
         Objects.requireNonNull(service, "the function of onCall must not be null");
-        runtime.addService(type, new CallService.Asynchronous((call, key) -> service.apply(type.cast(call), key)));
+        runtime.addService(
+                type, new CallService.Asynchronous(limit, (call, key) -> service.apply(type.cast(call), key)));
     }
 
     /**
@@ -121,8 +139,20 @@ public abstract class Entity<E extends Entity<E>> {
      */
     // Not final, because an existing subclass may already declare this method.
     protected <R, Q extends Request<E, R>> void onCallBlocking(Class<Q> type, BlockingCall<? super Q, R> service) {
+        addBlockingService(type, null, service);
+    }
+
+    /** Like {@link #onCall(Class, RateLimit, BiFunction)}, for a blocking client. */
+    protected <R, Q extends Request<E, R>> void onCallBlocking(
+            Class<Q> type, RateLimit limit, BlockingCall<? super Q, R> service) {
+        addBlockingService(
+                type, Objects.requireNonNull(limit, "the limit of onCallBlocking must not be null"), service);
+    }
+
+    private <Q, R> void addBlockingService(
+            Class<Q> type, @Nullable RateLimit limit, BlockingCall<? super Q, R> service) {
         Objects.requireNonNull(service, "the function of onCallBlocking must not be null");
-        runtime.addService(type, new CallService.Blocking((call, key) -> service.call(type.cast(call), key)));
+        runtime.addService(type, new CallService.Blocking(limit, (call, key) -> service.call(type.cast(call), key)));
     }
 
     /**

@@ -5,8 +5,9 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * The highest rate at which the workflows of the whole cluster may call an external service. All steps that use the
- * same name share the limit.
+ * The highest rate at which the whole cluster may call an external service. All workflow steps and
+ * {@linkplain Entity#onCall(Class, RateLimit, java.util.function.BiFunction) stored calls} that use the same name share the
+ * limit.
  *
  * <pre>{@code
  * static final RateLimit PROVIDER = RateLimit.perSecond("provider", 5);
@@ -20,7 +21,7 @@ import java.util.regex.Pattern;
  * <p>At most {@code calls} attempts start in any stretch of time as long as {@code period}, also across failovers and
  * restarts. They are spread evenly over the period, and time in which the limit was not used is not saved up.
  *
- * <p>A node refuses to start if its workflows give one name different rates. While two releases do so, both rates
+ * <p>A node refuses to start if its types give one name different rates. While two releases do so, both rates
  * apply. An {@link EntityKit} does not enforce limits; an {@code ApplicationKit} does, in virtual time.
  *
  * @param name identifies the limit in the cluster, in statuses and in metrics: 1 to 100 ASCII letters, digits, dots,

@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports that a service has turned a workflow's {@linkplain Workflow#call call} away without processing it, and has
+ * Reports that a service has turned a workflow's {@linkplain Workflow#call call} or an entity's
+ * {@linkplain Persisted#thenCall stored call} away without processing it, and has
  * asked for a pause, as with the HTTP status 429 and the header {@code Retry-After}. Throw it from the call, or fail
  * the call's stage with it.
  *

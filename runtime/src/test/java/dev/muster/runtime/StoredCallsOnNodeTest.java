@@ -4,11 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.muster.sharding.DurableEntity;
+import dev.muster.sharding.Persisted;
+import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.Request;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +48,41 @@ class StoredCallsOnNodeTest {
         }
     }
 
+    static final class Newsletter extends DurableEntity<Newsletter, Integer> {
+        static final RateLimit MAIL = RateLimit.perSecond("mail", 4);
+
+        record Publish(int readers) implements Request<Newsletter, Void> {}
+
+        record Mail(int reader) implements Request<Newsletter, Void> {}
+
+        Newsletter(List<Long> sentNanos) {
+            super(0);
+            onCallBlocking(Mail.class, MAIL, (mail, key) -> {
+                sentNanos.add(System.nanoTime());
+                return null;
+            });
+            on(Publish.class, publish -> {
+                Persisted<Integer> write = save(state() + 1);
+                IntStream.range(0, publish.readers()).forEach(reader -> write.thenCall(new Mail(reader)));
+                return write.thenDone();
+            });
+        }
+    }
+
+    @Test
+    void a_node_without_workflows_enforces_the_limit_of_a_call() {
+        List<Long> sentNanos = new CopyOnWriteArrayList<>();
+        try (Node node = builder()
+                .entity(Newsletter.class, () -> new Newsletter(sentNanos))
+                .start()) {
+            node.entity(Newsletter.class, "n").await(new Newsletter.Publish(13));
+
+            await().atMost(PATIENCE).until(() -> sentNanos.size() == 13);
+        }
+
+        assertThat(Duration.ofNanos(sentNanos.get(12) - sentNanos.get(0))).isGreaterThan(Duration.ofSeconds(2));
+    }
+
     @Test
     void a_stop_waits_for_a_running_call_and_stores_its_reply() {
         Node first = start();
@@ -63,13 +103,17 @@ class StoredCallsOnNodeTest {
     }
 
     private Node start() {
+        return builder()
+                .entity(Invoice.class, () -> new Invoice(attempts, receipt))
+                .start();
+    }
+
+    private Node.Builder builder() {
         return Node.named("invoices")
                 .profile(Profile.LAN)
                 .host("127.0.0.1")
                 .port(0)
                 .shards(4)
-                .data(data)
-                .entity(Invoice.class, () -> new Invoice(attempts, receipt))
-                .start();
+                .data(data);
     }
 }

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -142,6 +143,37 @@ class StoredCallsTest {
                             .thenCall(new Debit(2))
                             .thenDone());
             onReply(Debit.class, (charge, receipt) -> charge.cents() == 1 ? forget().thenDone() : done());
+        }
+    }
+
+    /** Gets the same reply from a service or from another entity. */
+    static final class Courier extends EventSourcedEntity<Courier, Integer, Courier.Answered> {
+        record Dispatch(boolean isCall) implements Request<Courier, Void> {}
+
+        record Call() implements Request<Courier, Void> {}
+
+        record Message() implements Request<Courier, Void> {}
+
+        record Answered() {}
+
+        Courier() {
+            super(0);
+            onCall(Call.class, (call, key) -> completedFuture(null));
+            on(Message.class, message -> done());
+            on(
+                    Dispatch.class,
+                    dispatch -> dispatch.isCall()
+                            ? persist().thenCall(new Call()).thenDone()
+                            : persist()
+                                    .thenSend(entity(Courier.class, "receiver"), new Message())
+                                    .thenDone());
+            onReply(Call.class, (call, none) -> persist(new Answered()).thenDone());
+            onReply(Message.class, (message, none) -> persist(new Answered()).thenDone());
+        }
+
+        @Override
+        protected Integer apply(Integer answers, Answered event) {
+            return answers + 1;
         }
     }
 
@@ -344,6 +376,25 @@ class StoredCallsTest {
             kit.advance(Duration.ofMinutes(1));
 
             assertThat(appends).filteredOn("Till|t"::equals).hasSize(2);
+        }
+    }
+
+    @Test
+    void a_call_takes_the_writes_of_an_outbox_message_without_that_of_the_receiver() {
+        assertThat(countAppends(true)).isPositive().isEqualTo(countAppends(false) - 1);
+    }
+
+    /** Counts every append to the store, including those of the wake-up schedule. */
+    private static int countAppends(boolean isCall) {
+        try (ClusterKit kit = ClusterKit.of(ClusterKit.application().entity(Courier.class, Courier::new), 1)) {
+            AtomicInteger appends = new AtomicInteger();
+            kit.cluster().store().setAppendListener((entries, stored) -> appends.incrementAndGet());
+
+            kit.await(kit.entity(Courier.class, "sender").ask(new Courier.Dispatch(isCall)));
+            kit.advance(Duration.ofMinutes(10));
+
+            assertThat(kit.state(Courier.class, "sender")).isEqualTo(1);
+            return appends.get();
         }
     }
 

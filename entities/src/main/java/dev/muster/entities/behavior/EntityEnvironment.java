@@ -31,6 +31,11 @@ public interface EntityEnvironment {
         return null;
     }
 
+    /** Returns null if this host does not enforce rate limits. */
+    default @Nullable CallLimits rateLimits() {
+        return null;
+    }
+
     /** Returns the source of stored events for followers that are behind. */
     default EventHistory eventHistory() {
         return EventHistory.NONE;

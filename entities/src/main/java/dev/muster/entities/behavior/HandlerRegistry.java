@@ -5,11 +5,13 @@ import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.entityapi.protocol.UpcastRegistry;
 import dev.muster.entityapi.spi.CallService;
 import dev.muster.sharding.Effect;
+import dev.muster.sharding.RateLimit;
 import dev.muster.sharding.RequestContext;
 import dev.muster.sharding.RequestOutcome;
 import dev.muster.sharding.RequestRejected;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,6 +21,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -184,6 +187,16 @@ public final class HandlerRegistry {
     private IllegalArgumentException misusedCallError(Object call) {
         return new IllegalArgumentException(call.getClass().getSimpleName() + " is a call that " + typeName
                 + " makes to a service, so it cannot be sent or scheduled; store it with thenCall(...) in a handler");
+    }
+
+    /** Returns the rate limits of the entity's stored calls, ordered by name. */
+    public List<RateLimit> callLimits() {
+        return responseHandlers == null
+                ? List.of()
+                : responseHandlers.services.values().stream()
+                        .flatMap(service -> Stream.ofNullable(service.limit()))
+                        .sorted(Comparator.comparing(RateLimit::name))
+                        .toList();
     }
 
     /** Returns the function that makes a call, or throws {@link IllegalArgumentException} if there is none. */

@@ -23,6 +23,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -341,6 +342,16 @@ public final class Outbox {
         return queue.failures;
     }
 
+    /** Makes a call wait at least until a time. That counts as no failure, and frees its place among those in flight. */
+    public void postpone(OutgoingMessage call, long untilNanos) {
+        ReceiverQueue queue = queuesByReceiver.get(call.queueId());
+        if (queue != null && (queue.isInFlight || untilNanos - queue.retryAtNanos > 0)) {
+            unscheduleQueue(queue);
+            queue.retryAtNanos = untilNanos;
+            backingOffQueues.add(queue);
+        }
+    }
+
     /** Returns the time until the earliest backoff ends, or {@link Long#MAX_VALUE} if no message is backing off. */
     public long nanosUntilNextRetry(long nowNanos) {
         return backingOffQueues.isEmpty()
@@ -353,8 +364,10 @@ public final class Outbox {
     }
 
     List<FailedMessage> failedMessages() {
-        return queuesByReceiver.values().stream()
-                .filter(queue -> queue.failures > 0)
+        return Stream.concat(
+                        backingOffQueues.stream(),
+                        queuesByReceiver.values().stream().filter(queue -> queue.failures > 0))
+                .distinct()
                 .map(queue -> new FailedMessage(queue.messages.getFirst().number(), queue.failures, queue.retryAtNanos))
                 .sorted(Comparator.comparingLong(FailedMessage::number))
                 .toList();

@@ -73,7 +73,11 @@ public final class RequestAdmission {
             } else {
                 delivery.replyTo().fail(ReplyStatus.REJECTED, "not yet");
             }
-            instance.storeDeliveryProgress(); // The receiver will ask again.
+            if (!key.wakesCall()) {
+                instance.storeDeliveryProgress(); // The receiver will ask again.
+            } else if (tracker != null) {
+                instance.submit(key);
+            }
             return;
         }
         if (delivery.key() instanceof IdempotencyKey key && instance.mustWaitForArchive(delivery)) {

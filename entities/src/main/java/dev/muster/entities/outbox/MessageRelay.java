@@ -21,10 +21,12 @@ import dev.muster.entities.foundation.request.FailureCodec;
 import dev.muster.entities.foundation.request.InboxNotice;
 import dev.muster.entities.foundation.request.InboxNotice.Challenge;
 import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.entities.foundation.request.SettlementQueryKey;
 import dev.muster.entityapi.protocol.Envelope;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.NotOwner;
 import dev.muster.sharding.RequestRejected;
+import dev.muster.sharding.RetryAfter;
 import dev.muster.sharding.UnansweredMessages;
 import java.time.Duration;
 import java.time.Instant;
@@ -136,7 +138,9 @@ public final class MessageRelay implements EntityFeature {
     /** Returns this feature's type for the shard that {@code progress} belongs to. */
     public static Type type(DeliveryProgress progress) {
         return new Type(
-                StoredWork.class::isInstance, instance -> new MessageRelay(instance, progress), progress::remove);
+                work -> work instanceof StoredWork || work instanceof SettlementQueryKey,
+                instance -> new MessageRelay(instance, progress),
+                progress::remove);
     }
 
     DeliveryProgress progress() {
@@ -160,6 +164,9 @@ public final class MessageRelay implements EntityFeature {
             return;
         }
 
+        if (work instanceof SettlementQueryKey wakeup) {
+            progress.callAttempts().wake(mailbox.entityId(), wakeup.number(), tracker.outbox());
+        }
         sendPending();
         if (work == StoredWork.DUE) {
             reminders.fireNext();
@@ -173,7 +180,11 @@ public final class MessageRelay implements EntityFeature {
     private void onOutcome(SendOutcome outcome) {
         Outbox outbox = tracker.outbox();
         OutgoingMessage message = outbox == null ? null : outbox.findInFlight(outcome.number());
-        if (outbox != null && message != null) {
+        if (outbox != null && message != null && outcome.failure() instanceof CallAttempts.NoPermit) {
+            Duration sleep = progress.callAttempts().beginWait(mailbox.entityId(), message.number());
+            outbox.postpone(message, mailbox.platform().nanoTime() + sleep.toNanos());
+            sendPending();
+        } else if (outbox != null && message != null) {
             new ReplyTurn(instance, this, outbox, message, withoutErasedReply(outcome, message)).handle();
             if (!mailbox.isWriting()) {
                 sendPending();
@@ -396,6 +407,10 @@ public final class MessageRelay implements EntityFeature {
                 mailbox.platform().nanoTime(),
                 mailbox.platform().random().nextDouble(),
                 isCausedByStore);
+        if (outcome.failure() instanceof RetryAfter retryAfter && message.isCall()) {
+            outbox.postpone(
+                    message, mailbox.platform().nanoTime() + retryAfter.delay().toNanos());
+        }
         if (failures == FAILURES_BEFORE_WARNING && !isCausedByStore) {
             LOG.warn(
                     "Failed to deliver [{}] from {} to {}, or to handle the reply; retrying with " + "backoff: [{}]",

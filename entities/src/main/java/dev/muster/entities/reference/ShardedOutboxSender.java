@@ -55,8 +55,17 @@ public final class ShardedOutboxSender implements OutboxSender {
 
     @Override
     public CompletionStage<Boolean> queryIsSettled(HandledMessage message) {
-        EntityName sender = message.origin().sender();
-        SettlementQueryKey key = new SettlementQueryKey(message.origin().generation(), message.number());
+        return query(
+                message.origin().sender(),
+                new SettlementQueryKey(message.origin().generation(), message.number()));
+    }
+
+    /** Makes a stored call that waits for its rate limit ask again. If this is lost, the call does so a little later. */
+    public void wakeCall(EntityName entity, long number) {
+        var unused = query(entity, new SettlementQueryKey(0, number, true));
+    }
+
+    private CompletionStage<Boolean> query(EntityName sender, SettlementQueryKey key) {
         try {
             return ask(
                             sender,

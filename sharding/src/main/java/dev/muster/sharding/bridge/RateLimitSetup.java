@@ -1,7 +1,10 @@
 package dev.muster.sharding.bridge;
 
 import dev.muster.entities.behavior.OutboxTarget;
+import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.threads.Platform;
+import dev.muster.entities.reference.EntityGateway;
+import dev.muster.entities.reference.ShardedOutboxSender;
 import dev.muster.entityapi.spi.ApiAccess;
 import dev.muster.entityapi.spi.WorkflowOrigin;
 import dev.muster.sharding.Entity;
@@ -26,7 +29,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 
-/** Adds what a node needs if one of its workflows declares a {@link RateLimit}. */
+/** Adds what a node needs if one of its workflows or stored calls declares a {@link RateLimit}. */
 public final class RateLimitSetup {
     /** Returns references for code that is not an entity. */
     public interface References {
@@ -52,10 +55,10 @@ public final class RateLimitSetup {
 
     private static List<RateLimit> limitsOf(EntityType<?> type) {
         try {
-            return Workflow.class.isAssignableFrom(type.type())
-                            && type.factory().get() instanceof Workflow<?, ?> workflow
+            Entity<?> entity = type.factory().get();
+            return entity instanceof Workflow<?, ?> workflow
                     ? List.copyOf(EntityTypeAccess.definitionOf(workflow).limits())
-                    : List.of();
+                    : EntityTypeAccess.behaviorOf(entity).handlers().callLimits();
         } catch (Exception failure) { // TypeProtocols runs the constructor too, and reports its failure.
             return List.of();
         }
@@ -65,17 +68,24 @@ public final class RateLimitSetup {
     public static RateLimits connect(
             List<EntityType<?>> types,
             References references,
+            EntityGateway.Directory directory,
             Platform platform,
             BiConsumer<Duration, Runnable> timer,
             RateLimitStats stats) {
-        Map<String, RateLimits.Recipients> workflowTypes = new HashMap<>();
+        Map<String, RateLimits.Recipients> callerTypes = new HashMap<>();
         if (types.stream().anyMatch(type -> type.type() == RateLimiter.class)) {
-            types.stream()
-                    .filter(type -> Workflow.class.isAssignableFrom(type.type()))
-                    .forEach(type -> workflowTypes.put(type.name(), new Recipients<>(references, type)));
+            ShardedOutboxSender sender = new ShardedOutboxSender(directory);
+            RateLimits.Recipients storedCalls =
+                    waiter -> sender.wakeCall(new EntityName(waiter.type(), waiter.id()), waiter.callNumber());
+            for (EntityType<?> type : types) {
+                callerTypes.put(
+                        type.name(),
+                        Workflow.class.isAssignableFrom(type.type())
+                                ? new Recipients<>(references, type)
+                                : storedCalls);
+            }
         }
-        return new RateLimits(
-                platform, timer, name -> references.entity(RateLimiter.class, name), workflowTypes, stats);
+        return new RateLimits(platform, timer, name -> references.entity(RateLimiter.class, name), callerTypes, stats);
     }
 
     @SuppressWarnings("unchecked") // Every workflow accepts the requests.
@@ -99,7 +109,7 @@ public final class RateLimitSetup {
         }
     }
 
-    /** Returns the names of the limits that the workflows among these types declare. */
+    /** Returns the names of the limits that these types declare. */
     public static SortedSet<String> limitNames(List<EntityType<?>> types) {
         SortedSet<String> names = new TreeSet<>();
         types.forEach(type -> limitsOf(type).forEach(limit -> names.add(limit.name())));

@@ -50,6 +50,7 @@ public final class TypeProtocols implements Protocols {
     private void add(EntityType<?> type, Map<String, RateLimit> limits) {
         EntityBehavior probe = instantiate(type);
         probe.handlers().resolveSupertypes();
+        requireOneRateEach(probe.handlers().callLimits(), type, limits);
         TypeProtocol protocol = new TypeProtocol(
                 type.type(),
                 probe.handledRequestTypes(),
@@ -155,7 +156,14 @@ public final class TypeProtocols implements Protocols {
         } catch (IllegalStateException invalid) {
             throw new IllegalArgumentException(invalid.getMessage(), invalid);
         }
-        for (RateLimit limit : definition.limits()) {
+        requireOneRateEach(definition.limits(), type, limits);
+        definition.warnAboutUndeclaredRetries();
+        return new WorkflowType(type.type(), definition.stepNames(), definition.longestBackoff());
+    }
+
+    private static void requireOneRateEach(
+            List<RateLimit> declared, EntityType<?> type, Map<String, RateLimit> limits) {
+        for (RateLimit limit : declared) {
             RateLimit first = limits.computeIfAbsent(limit.name(), name -> limit);
             if (!first.equals(limit)) {
                 throw new IllegalArgumentException("the rate limit [" + limit.name() + "] is declared with "
@@ -164,8 +172,6 @@ public final class TypeProtocols implements Protocols {
                         + "; declare it once, as a constant, or use two names");
             }
         }
-        definition.warnAboutUndeclaredRetries();
-        return new WorkflowType(type.type(), definition.stepNames(), definition.longestBackoff());
     }
 
     private static EntityBehavior instantiate(EntityType<?> type) {

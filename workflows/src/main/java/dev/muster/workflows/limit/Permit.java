@@ -1,14 +1,17 @@
 package dev.muster.workflows.limit;
 
+import dev.muster.entities.behavior.CallPermit;
 import dev.muster.sharding.RateLimit;
+import dev.muster.sharding.RetryAfter;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The right to start one attempt at a limited call before a deadline. The limit counts the permit until it is reported,
  * so a lost report only delays later calls. Thread safe.
  */
-public final class Permit {
+public final class Permit implements CallPermit {
     private final RateLimits limits;
     private final RateLimit limit;
     private final String id;
@@ -31,7 +34,7 @@ public final class Permit {
         return limit.name();
     }
 
-    /** Returns whether the call may start now. Call this immediately before the call, on its thread. */
+    @Override
     public boolean tryUse() {
         if (giveBackIfExpired()) {
             return false;
@@ -50,30 +53,29 @@ public final class Permit {
         return isExpired;
     }
 
-    /** Runs a task soon after the permit has expired, whether or not it has been used. */
+    @Override
     public void whenExpired(Runnable task) {
         limits.runAfter(Duration.ofNanos(Math.max(0, deadlineNanos - limits.nanoTime())), task);
     }
 
-    /** Reports the call once it has had time to reach its service, unless it ends earlier. */
+    @Override
     public void onCallStarted() {
         if (!isReported.get()) {
-            limits.runAfter(Duration.ofNanos(Rate.of(limit).marginNanos()), this::onCallEnded);
+            limits.runAfter(Duration.ofNanos(Rate.of(limit).marginNanos()), () -> report(true));
         }
     }
 
-    public void onCallEnded() {
+    @Override
+    public void onCallEnded(@Nullable Throwable failure) {
+        if (failure instanceof RetryAfter retryAfter) {
+            limits.pause(limit.name(), retryAfter.delay());
+        }
         report(true);
     }
 
-    /** Gives up a permit whose call has not started and never will. */
+    @Override
     public void giveBack() {
         report(false);
-    }
-
-    /** Pauses the permit's limit in the whole cluster. */
-    public void pauseLimit(Duration duration) {
-        limits.pause(limit.name(), duration);
     }
 
     private void report(boolean isUsed) {

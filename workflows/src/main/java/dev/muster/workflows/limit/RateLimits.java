@@ -1,5 +1,8 @@
 package dev.muster.workflows.limit;
 
+import dev.muster.entities.behavior.CallLimits;
+import dev.muster.entities.behavior.CallPermit;
+import dev.muster.entities.behavior.EntityEnvironment;
 import dev.muster.entities.behavior.PipeCalls;
 import dev.muster.entities.foundation.threads.Platform;
 import dev.muster.entityapi.spi.WorkflowOrigin;
@@ -25,7 +28,7 @@ import org.slf4j.Logger;
  * call waits instead. Thread safe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle both outcomes.
-public final class RateLimits {
+public final class RateLimits implements CallLimits {
     /** The longest time after which a waiting call asks again, and the longest pause. */
     public static final Duration MAX_SLEEP = Duration.ofNanos(PermitQueue.MAX_SLEEP_NANOS);
 
@@ -42,7 +45,7 @@ public final class RateLimits {
     private final Platform platform;
     private final BiConsumer<Duration, Runnable> timer;
     private final Function<String, EntityRef<RateLimiter>> limiters;
-    private final Map<String, Recipients> workflowTypes;
+    private final Map<String, Recipients> callerTypes;
     private final RateLimitStats stats;
 
     /** The end of the longest pause that each limit has yet to confirm. */
@@ -50,20 +53,20 @@ public final class RateLimits {
 
     private final Set<Collector> collectors = ConcurrentHashMap.newKeySet();
 
-    /** Fetches the wake-ups of one type of workflow from one limit; see {@link WakeupRelay}. */
+    /** Fetches the wake-ups of one type of caller from one limit; see {@link WakeupRelay}. */
     private record Collector(String limitName, String type) {}
 
-    /** Sends to the workflows of one type. */
+    /** Sends to the workflows or entities of one type. */
     public interface Recipients {
         /** Makes a waiting call ask again. */
         void wake(Waiter waiter);
 
-        void sendOrigin(String childId, WorkflowOrigin origin);
+        default void sendOrigin(String childId, WorkflowOrigin origin) {}
     }
 
     /** The environment of entities that use rate limits. */
-    public interface Host {
-        /** Returns null if this host does not enforce limits. */
+    public interface Host extends EntityEnvironment {
+        @Override
         default @Nullable RateLimits rateLimits() {
             return null;
         }
@@ -80,23 +83,28 @@ public final class RateLimits {
     /**
      * Creates the access of one node.
      *
-     * @param workflowTypes those that this node can send to, by name; empty if none of them declares a limit
+     * @param callerTypes those that this node can send to, by name; empty if none of them declares a limit
      */
     public RateLimits(
             Platform platform,
             BiConsumer<Duration, Runnable> timer,
             Function<String, EntityRef<RateLimiter>> limiters,
-            Map<String, Recipients> workflowTypes,
+            Map<String, Recipients> callerTypes,
             RateLimitStats stats) {
         this.platform = platform;
         this.timer = timer;
         this.limiters = limiters;
-        this.workflowTypes = workflowTypes;
+        this.callerTypes = callerTypes;
         this.stats = stats;
     }
 
+    @Override
+    public void acquire(RateLimit limit, WaitingCall call, BiConsumer<@Nullable CallPermit, Duration> callback) {
+        acquire(limit, Waiter.of(call), null, decision -> callback.accept(decision.permit(), decision.sleep()));
+    }
+
     /** Asks for a permit. The callback runs once, within a few seconds, on any thread. */
-    public void acquire(RateLimit limit, Waiter waiter, WorkflowOrigin origin, Consumer<Decision> callback) {
+    public void acquire(RateLimit limit, Waiter waiter, @Nullable WorkflowOrigin origin, Consumer<Decision> callback) {
         // The request arrives after this time, so the time for which it is held gives a lower bound for the grant.
         long sentNanos = nanoTime();
         String permitId = waiter.key() + "@" + sentNanos;
@@ -185,23 +193,23 @@ public final class RateLimits {
         tryTo("send a message to a rate limit", () -> limiters.apply(limitName).tell(request));
     }
 
-    boolean canWake(String workflowType) {
-        return workflowTypes.containsKey(workflowType);
+    boolean canWake(String callerType) {
+        return callerTypes.containsKey(callerType);
     }
 
     void wake(Waiter waiter) {
-        Recipients type = Objects.requireNonNull(workflowTypes.get(waiter.type()));
-        tryTo("wake a workflow that waits for a rate limit", () -> type.wake(waiter));
+        Recipients type = Objects.requireNonNull(callerTypes.get(waiter.type()));
+        tryTo("wake a call that waits for a rate limit", () -> type.wake(waiter));
     }
 
-    /** Returns whether a workflow of this node declares a limit. */
+    /** Returns whether a type of this node declares a limit. */
     public boolean isInUse() {
-        return !workflowTypes.isEmpty();
+        return !callerTypes.isEmpty();
     }
 
     /** Tells a child its origin. If the message is lost, the child's calls are ordered by its own start. */
     public void sendOrigin(String childType, String childId, WorkflowOrigin origin) {
-        Recipients type = workflowTypes.get(childType);
+        Recipients type = callerTypes.get(childType);
         if (type != null) {
             tryTo("send a child its origin", () -> type.sendOrigin(childId, origin));
         }

@@ -206,12 +206,9 @@ public final class ServiceCallAttempt {
         Throwable cause = failure == null ? null : PipeCalls.unwrapCause(failure);
         if (cause instanceof RetryAfter retryAfter) {
             requestedDelay = retryAfter.delay();
-            if (permit != null) {
-                permit.pauseLimit(retryAfter.delay());
-            }
         }
         if (permit != null) {
-            permit.onCallEnded();
+            permit.onCallEnded(cause);
         }
         // The refusal of a reused key does not prove that the call has had no effect.
         RequestRejected rejected =

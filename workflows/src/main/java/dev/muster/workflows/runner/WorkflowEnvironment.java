@@ -1,7 +1,6 @@
 package dev.muster.workflows.runner;
 
 import dev.muster.entities.behavior.EntityBehavior;
-import dev.muster.entities.behavior.EntityEnvironment;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entityapi.codec.Cbor;
 import dev.muster.entityapi.protocol.TypeProtocol;
@@ -11,7 +10,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The services that workflows need from their host, in addition to those of every entity. */
-public interface WorkflowEnvironment extends EntityEnvironment, RateLimits.Host {
+public interface WorkflowEnvironment extends RateLimits.Host {
     /** Returns the environment of a workflow. Every host that can run workflows implements this interface. */
     static WorkflowEnvironment of(EntityBehavior workflow) {
         return (WorkflowEnvironment) workflow.environment();

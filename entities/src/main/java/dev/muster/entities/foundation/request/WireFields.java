@@ -178,11 +178,11 @@ public final class WireFields {
     }
 
     public static void write(SettlementQueryKey key, FrameWriter out) {
-        out.writeFixed64(key.generation()).writeVarint(key.number());
+        out.writeFixed64(key.generation()).writeVarint(key.number()).writeVarint(key.wakesCall() ? 1 : 0);
     }
 
     public static SettlementQueryKey readSettlementQueryKey(FrameReader in) {
-        return new SettlementQueryKey(in.readFixed64(), in.readVarint());
+        return new SettlementQueryKey(in.readFixed64(), in.readVarint(), in.readVarintAtMost(1) == 1);
     }
 
     public static void write(WatchKey key, FrameWriter out) {

@@ -129,6 +129,7 @@ public final class NodeEntities implements HostedEntities {
                         return ShardedRef.forExternalCaller(requireRegion(regions, type), id);
                     }
                 },
+                node,
                 Platform.of(system),
                 (delay, task) -> system.scheduler().scheduleOnce(delay, task, system.executionContext()),
                 RateLimitStats.of(system));

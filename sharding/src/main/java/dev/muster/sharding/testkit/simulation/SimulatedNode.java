@@ -125,6 +125,7 @@ public final class SimulatedNode implements WorkflowEnvironment, EntityExecutor,
         this.rateLimits = RateLimitSetup.connect(
                 types,
                 this::entity,
+                this,
                 cluster.scheduler(),
                 (delay, task) -> scheduler().runAfter(delay.toNanos(), () -> runUnlessStopped(task)),
                 new RateLimitStats());
