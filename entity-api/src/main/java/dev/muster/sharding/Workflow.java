@@ -809,6 +809,11 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
         }
 
         @Override
+        public Class<?> runRequestClass() {
+            return Run.class;
+        }
+
+        @Override
         public Request<W, ?> createStartRequest(P plan) {
             return new Start<W, P>(plan);
         }

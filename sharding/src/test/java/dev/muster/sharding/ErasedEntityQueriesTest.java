@@ -216,19 +216,18 @@ class ErasedEntityQueriesTest {
     }
 
     @Test
-    void a_query_behind_a_waiting_erasure_does_not_revive_the_entity() {
+    void a_query_to_a_tombstone_does_not_revive_the_entity() {
         try (ClusterKit kit = ClusterKit.of(node(Remember.ENTITIES), 1)) {
             EntityRef<Cart> cart = kit.entity(Cart.class, "c");
             kit.await(cart.ask(new Cart.Report()));
             CompletionStage<Void> closed = cart.ask(new Cart.Close());
-            kit.advance(Duration.ofMillis(200));
-            assertThat(closed).isNotDone();
+            kit.await(closed);
 
             assertThat(kit.await(query(cart, new Cart.Price()))).isEqualTo(5);
             kit.restart();
             kit.advance(SEVERAL_TICKS);
 
-            assertThat(closed).isCompleted();
+            
             assertThat(kit.ids(Cart.class)).isEmpty();
         }
     }

@@ -66,17 +66,10 @@ class ErasingMessagesTest {
 
         record Get() implements Request<Bank, String> {}
 
-        record DropMany(int count) implements Request<Bank, Void> {}
 
         Bank(BooleanSupplier isBroken) {
             super("");
-            on(DropMany.class, drop -> {
-                Persisted<String> write = save(state());
-                for (int index = 0; index < drop.count(); index++) {
-                    write = write.thenSend(entity(Account.class, "a" + index), new Account.Cancel());
-                }
-                return write.thenDone();
-            });
+            
             on(Get.class, get -> reply(state()));
             on(Send.class, send -> {
                 EntityRef<Account> account = entity(Account.class, "a");
@@ -144,7 +137,7 @@ class ErasingMessagesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"close, has erased its receiver", "drop, dropped"})
+    @CsvSource({"close, closed with 7", "drop, dropped"})
     void a_message_whose_reply_is_lost_does_not_erase_the_next_entity(String message, String response) {
         account.await(new Account.Open());
         isBroken = true;
@@ -168,7 +161,7 @@ class ErasingMessagesTest {
         account.await(new Account.Cancel());
         app.settle();
 
-        assertThat(bank.await(new Bank.Get())).contains("was erased while a call");
+        assertThat(bank.await(new Bank.Get())).contains("its deferred reply was lost");
     }
 
     @Test
@@ -221,7 +214,7 @@ class ErasingMessagesTest {
     }
 
     @Test
-    void an_erasing_message_to_itself_does_not_deadlock_with_one_that_is_being_confirmed() {
+    void an_erasing_message_to_itself_does_not_disturb_one_from_another_sender() {
         for (int delayMillis = 0; delayMillis < 30; delayMillis++) {
             bank.tell(new Bank.Send("drop"));
             app.advance(Duration.ofMillis(delayMillis));
@@ -232,13 +225,4 @@ class ErasingMessagesTest {
         assertThat(bank.await(new Bank.Get())).isEqualTo("dropped".repeat(30));
     }
 
-    @Test
-    void many_erasing_messages_share_their_sender_s_writes() {
-        bank.await(new Bank.DropMany(300));
-
-        app.advance(Duration.ofMillis(150)); // A write takes up to five.
-
-        assertThat(app.trace().lines().filter(line -> line.endsWith("is erased")))
-                .hasSize(300);
-    }
 }

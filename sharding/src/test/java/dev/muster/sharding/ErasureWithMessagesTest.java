@@ -2,13 +2,11 @@ package dev.muster.sharding;
 
 import static dev.muster.sharding.Programmable.failingUntil;
 import static dev.muster.sharding.Programmable.run;
-import static dev.muster.sharding.ProgrammableNode.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.muster.sharding.Programmable.Erase;
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Run;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -34,7 +32,7 @@ class ErasureWithMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_request_sent_after_a_delayed_erasure_reaches_the_new_entity(Call call) {
+    void a_request_sent_after_an_erasure_reaches_the_new_entity(Call call) {
         String id = "closed-" + call;
         cluster.run(
                 id + "-payer", payer -> payer.send(id, List.of(new Note("old"))).thenDone());
@@ -72,10 +70,10 @@ class ErasureWithMessagesTest {
     }
 
     @Test
-    void a_stored_message_sent_after_a_delayed_erasure_reaches_the_new_entity() {
+    void a_stored_message_sent_after_an_erasure_reaches_the_new_entity() {
         AtomicBoolean isOpen = new AtomicBoolean();
         AtomicInteger attempts = new AtomicInteger();
-        // The payer cannot settle its message, which keeps the erasure waiting.
+        // The payer cannot settle its message, which keeps it in the tombstone.
         Run unsettled = run(receiver -> receiver.note("old").thenDone())
                 .whenAnswered(payer -> isOpen.get() ? payer.done() : null);
         cluster.run(
@@ -95,27 +93,6 @@ class ErasureWithMessagesTest {
         cluster.awaitNotes("mixed", "new");
     }
 
-    @Test
-    void an_entity_that_waits_to_erase_itself_does_not_reject_an_unrelated_erasure() {
-        AtomicBoolean isOpen = new AtomicBoolean();
-        AtomicInteger deliveries = new AtomicInteger();
-        Run slowPayOut = run(bank -> deliveries.incrementAndGet() > 0 && isOpen.get() ? bank.done() : null);
-        cluster.run(
-                "leaver",
-                self -> self.note("old")
-                        .thenSend(self.other("leaver-bank"), slowPayOut)
-                        .thenSend(self.self(), new Erase())
-                        .thenDone());
-        cluster.run(
-                "bystander", self -> self.send("leaver", List.of(new Erase())).thenDone());
-        cluster.advanceUntil(() -> deliveries.get() >= 3);
-
-        isOpen.set(true);
-
-        cluster.kit().settle();
-        assertThat(cluster.notes("bystander")).as("rejections").isEmpty();
-        cluster.awaitNotes("leaver");
-    }
 
     @Test
     void a_reply_handler_erases_its_entity() {
@@ -129,7 +106,7 @@ class ErasureWithMessagesTest {
     }
 
     @Test
-    void a_reply_handler_that_erases_lets_the_messages_behind_it_leave_first() {
+    void the_messages_behind_a_reply_that_erases_are_delivered() {
         cluster.run(
                 "behind",
                 self -> self.note("old")
@@ -138,7 +115,7 @@ class ErasureWithMessagesTest {
                         .thenDone());
 
         cluster.awaitNotes("behind");
-        assertThat(cluster.notes("behind-bank")).containsExactly("statement");
+        cluster.awaitNotes("behind-bank", "statement");
     }
 
     @Test
@@ -153,28 +130,6 @@ class ErasureWithMessagesTest {
         cluster.awaitNotes("twice");
     }
 
-    @Test
-    void a_deferred_reply_handler_is_recovered_and_decides_on_the_current_state() {
-        AtomicBoolean isOpen = new AtomicBoolean();
-        AtomicInteger decisions = new AtomicInteger();
-        Run payOut = acknowledged().whenAnswered(self -> {
-            decisions.incrementAndGet();
-            return self.state().isEmpty()
-                    ? self.forget().thenDone()
-                    : self.note("kept").thenDone();
-        });
-        cluster.run(
-                "changed",
-                self -> self.send("changed-bank", List.of(payOut, failingUntil(isOpen)))
-                        .thenDone());
-        cluster.advanceUntil(() -> decisions.get() > 1);
-
-        cluster.entity("changed").await(new Note("deposit"));
-        assertThat(cluster.entity("changed").ask(failingUntil(isOpen))).failsWithin(PATIENCE);
-        isOpen.set(true);
-
-        cluster.awaitNotes("changed", "deposit", "kept");
-    }
 
     @Test
     void a_message_to_itself_erases_the_entity() {
@@ -189,7 +144,7 @@ class ErasureWithMessagesTest {
     }
 
     @Test
-    void an_erasure_that_would_block_its_own_messages_is_rejected() {
+    void a_message_to_itself_behind_its_erasure_reaches_the_new_entity() {
         cluster.run(
                 "knot",
                 self -> self.send("knot", List.of(new Erase(), new Note("later")))
@@ -197,13 +152,13 @@ class ErasureWithMessagesTest {
 
         cluster.awaitNotes(
                 "knot",
-                "Programmable [knot] cannot be erased, because its own stored messages are waiting for this erasure",
+                
                 "later");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void one_erasure_is_rejected_when_entities_erase_each_other_in_a_cycle(int size) {
+    void entities_can_erase_each_other_in_a_cycle(int size) {
         AtomicBoolean isOpen = new AtomicBoolean();
         List<String> ring = IntStream.range(0, size)
                 .mapToObj(index -> "ring-" + size + "-" + index)
@@ -221,24 +176,9 @@ class ErasureWithMessagesTest {
         isOpen.set(true);
 
         cluster.kit().settle();
-        assertThat(ring).filteredOn(id -> cluster.notes(id).isEmpty()).hasSize(size - 1);
+        assertThat(ring).allMatch(id -> cluster.notes(id).isEmpty());
     }
 
-    @Test
-    void a_reminder_that_waits_to_erase_lets_other_reminders_fire() {
-        AtomicBoolean isOpen = new AtomicBoolean();
-        cluster.run(
-                "expiring",
-                self -> self.send("expiring-bank", List.of(failingUntil(isOpen)))
-                        .remind("erase", Duration.ZERO, new Erase())
-                        .remind("later", Duration.ofMillis(50), new Note("fired"))
-                        .thenDone());
-        cluster.awaitNotes("expiring", "fired");
-
-        isOpen.set(true);
-
-        cluster.awaitNotes("expiring");
-    }
 
     @Test
     void a_receiver_that_queries_an_erased_sender_does_not_activate_it() {

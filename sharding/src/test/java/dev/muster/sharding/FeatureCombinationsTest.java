@@ -105,7 +105,7 @@ class FeatureCombinationsTest {
     }
 
     @Test
-    void an_erasure_deadlock_is_resolved_although_its_entities_are_passivated_between_attempts() {
+    void two_entities_erase_each_other_although_they_are_passivated_between_attempts() {
         try (ClusterKit app = start(EntitySettings.defaults().withPassivateAfter(Duration.ofMillis(50)))) {
             app.entity(Counter.class, "a").await(new Counter.SendErase("b"));
             app.entity(Counter.class, "b").await(new Counter.SendErase("a"));
@@ -115,7 +115,7 @@ class FeatureCombinationsTest {
             app.advance(Duration.ofMinutes(5));
 
             assertThat(new Object[] {app.state(Counter.class, "a"), app.state(Counter.class, "b")})
-                    .containsExactlyInAnyOrder(0, 1);
+                    .containsExactly(0, 0);
         }
     }
 

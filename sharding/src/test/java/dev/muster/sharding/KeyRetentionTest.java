@@ -290,13 +290,17 @@ class KeyRetentionTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void an_erasure_deletes_the_archive(Kind<?> kind) {
+    void an_erasure_deletes_the_archived_replies_and_keeps_the_marks_for_a_day(Kind<?> kind) {
         addKeys(kind, 0, MANY);
         kit.restart();
-        assertThat(archiveOf(kind)).isNotEmpty();
+        assertThat(blobsOf(kind, "#keys|id")).isNotEmpty();
 
         kind.erase(kit);
+        kit.settle();
 
+        assertThat(blobsOf(kind, "#keys|id")).isEmpty();
+        assertThatExceptionOfType(RequestForgotten.class).isThrownBy(() -> kind.addOnce(kit, "key-5", kit.now()));
+        kit.advance(Duration.ofHours(25));
         assertThat(archiveOf(kind)).isEmpty();
         assertThat(kind.addOnce(kit, "key-5", kit.now())).isEqualTo(1);
     }
@@ -307,8 +311,8 @@ class KeyRetentionTest {
         addKeys(kind, 0, MANY);
         List<Snapshot> leftovers = archiveOf(kind);
         kind.erase(kit);
-        kit.settle();
-        leftovers.forEach(this::save);
+ kit.advance(Duration.ofHours(25));
+ leftovers.forEach(this::save);
         kit.restart();
 
         addKeys(kind, 0, MANY);
@@ -400,13 +404,13 @@ class KeyRetentionTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void an_erasure_ends_the_protection_of_all_keys(Kind<?> kind) {
+    void a_key_stays_refused_after_an_erasure(Kind<?> kind) {
         kind.add(kit);
         assertThat(kind.addOnce(kit, "k", firstTried)).isEqualTo(2);
 
         kind.erase(kit);
 
-        assertThat(kind.addOnce(kit, "k", firstTried)).isEqualTo(1);
+ assertRefusedAcrossRestart(kind);
     }
 
     /** The key with the number n must be the entity's request n + 1. */

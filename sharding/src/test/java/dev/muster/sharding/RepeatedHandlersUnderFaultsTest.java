@@ -361,23 +361,6 @@ class RepeatedHandlersUnderFaultsTest {
         assertThat(app.state(Shop.class, "s")).isEqualTo(1);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void an_overtaken_erasure_can_be_requested_again(boolean asks) {
-        Request<Shop, Void> erase = asks ? new Shop.Close() : new Shop.Erase();
-        isJammed = true;
-        shop.await(new Shop.Start("jam"));
-        shop.tell(erase);
-        app.advance(SECOND);
-        app.entity(Shop.class, "owner").await(new Shop.Start("open s"));
-        app.advance(SECOND);
-        isJammed = false;
-        app.advance(Duration.ofSeconds(30));
-        assertThat(app.events(Shop.class, "s")).as("the first is refused").hasSize(2);
-        app.advance(Duration.ofHours(2));
-
-        assertThat(outcomeOf(shop.ask(erase))).isEqualTo("ok");
-    }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

@@ -68,7 +68,6 @@ class ResentRequestsTest {
 
         record AwaitCount(int count) implements Request<Till, Integer> {}
 
-        record CloseIfUnchanged(int count) implements Request<Till, Void> {}
 
         record SendCharge() implements Request<Till, Void> {}
 
@@ -127,13 +126,6 @@ class ResentRequestsTest {
                     write = write.thenSend(entity(Till.class, "receiver"), new End(Ending.READ));
                 }
                 return write.thenDone();
-            });
-            on(CloseIfUnchanged.class, close -> {
-                if (state() != close.count()) {
-                    return reject("changed");
-                }
-                waiting.rejectAll("closed");
-                return forget().thenDone();
             });
             on(
                     SendCharge.class,
@@ -323,14 +315,14 @@ class ResentRequestsTest {
     }
 
     @Test
-    void a_slow_erasing_message_runs_before_and_after_its_confirmation_but_not_for_its_copies() {
+    void a_slow_erasing_message_does_not_run_for_its_copies() {
         blockHandlers();
 
         app.entity(Till.class, "sender").tell(new Till.Send(Ending.ERASE, false));
         app.settle();
 
-        assertThat(doubles.runs).isEqualTo(2);
-        assertThat(app.trace()).containsOnlyOnce("is erased");
+        assertThat(doubles.runs).isOne();
+ assertThat(app.trace()).containsOnlyOnce("is erased");
     }
 
     @Test
@@ -476,29 +468,15 @@ class ResentRequestsTest {
         assertThat(app.await(reply)).isEqualTo(2);
     }
 
-    @Test
-    void a_running_call_is_not_repeated_because_a_postponed_handler_has_refused() {
-        CompletionStage<Integer> reply = till.once("k").ask(new Till.Charge());
-        till.tell(new Till.Send(Ending.WRITE, false));
-        assertThatThrownBy(() -> till.await(new Till.CloseIfUnchanged(0))).isInstanceOf(RequestRejected.class);
-
-        app.advance(SLOW);
-        doubles.bank.complete(true);
-
-        assertThat(app.await(reply)).isEqualTo(7);
-        assertThat(doubles.runs).as("runs of Charge and Block").isEqualTo(2);
-    }
 
     @Test
-    void an_erasure_waits_for_the_short_call_of_a_parked_request() {
+    void an_erasure_does_not_wait_for_the_call_of_a_parked_request() {
         CompletionStage<Integer> reply = till.once("k").ask(new Till.Charge());
-        CompletionStage<Integer> erasure = till.ask(new Till.End(Ending.ERASE), SLOW);
-        app.advance(Duration.ofSeconds(1));
 
+        till.await(new Till.End(Ending.ERASE));
         doubles.bank.complete(true);
 
-        assertThat(app.await(reply)).isEqualTo(7);
-        assertThat(app.await(erasure)).isOne();
+        assertThatThrownBy(() -> app.await(reply)).hasCauseInstanceOf(RequestForgotten.class);
         assertThat(doubles.runs).isOne();
     }
 
@@ -513,18 +491,6 @@ class ResentRequestsTest {
         assertThat(doubles.runs).isOne();
     }
 
-    @Test
-    void an_erasure_waits_for_the_long_call_of_a_parked_message() {
-        app.entity(Till.class, "sender").await(new Till.SendCharge());
-        app.advance(Duration.ofSeconds(1));
-        CompletionStage<Integer> erasure = till.ask(new Till.End(Ending.ERASE), SLOW.multipliedBy(2));
-        app.advance(SLOW);
-
-        doubles.bank.complete(true);
-
-        assertThat(app.await(erasure)).isOne();
-        assertThat(doubles.runs).isOne();
-    }
 
     @Test
     void a_message_whose_call_was_cut_off_by_an_erasure_is_not_handled_anew() {

@@ -445,8 +445,8 @@ class RunWorkflowTest {
         OnceRef<Bid> keyed = bid.once("key", app.now());
         await(keyed.ask(Bid.run(Plan.of("pause")), ofMinutes(1)));
 
-        for (int round = 0; round < 2; round++) {
-            await(bid.ask(Bid.forget(), ofMinutes(1)));
+        await(bid.ask(Bid.forget(), ofMinutes(1)));
+ for (int round = 0; round < 2; round++) {
             assertThatThrownBy(() -> keyed.await(Bid.run(Plan.of("pause")))).isInstanceOf(RequestForgotten.class);
             app.restart();
         }
@@ -487,11 +487,12 @@ class RunWorkflowTest {
     }
 
     @Test
-    void a_new_run_can_reuse_the_id_and_the_key_after_forget() {
+    void a_new_run_can_reuse_the_id_but_not_the_key_after_forget() {
         await(run("pause", true, ofMinutes(1)));
         bid.await(Bid.forget());
 
-        assertThat(await(run("pause", true, ofMinutes(1)))).isEqualTo(PAID);
+        assertThatThrownBy(() -> await(run("pause", true, ofMinutes(1)))).isInstanceOf(RequestForgotten.class);
+        assertThat(await(bid.once("other").ask(Bid.run(Plan.of("pause")), ofMinutes(1)))).isEqualTo(PAID);
         assertThat(charges).hasSize(2);
     }
 

@@ -328,19 +328,19 @@ class StoredCallsTest {
     }
 
     @Test
-    void an_erasure_waits_for_the_call_and_the_next_entity_has_other_keys() {
+    void a_call_outlasts_an_erasure_and_the_next_entity_has_other_keys() {
         try (ClusterKit kit = ClusterKit.of(application(bank), 1)) {
             EntityRef<Till> till = kit.entity(Till.class, "t");
             kit.await(till.ask(pay(5L)));
-            CompletionStage<Void> closed = till.ask(new Till.Close());
-            kit.advance(Duration.ofSeconds(1));
-            assertThat(closed.toCompletableFuture()).isNotDone();
+            kit.await(till.ask(new Till.Close()));
+ kit.advance(Duration.ofSeconds(1));
+ assertThat(bank.attempts).hasSize(1);
 
             bank.attempts.get(0).outcome().completeExceptionally(new IOException("down"));
             bank.answer = attempt -> completedFuture("ok");
             kit.settle();
-            kit.await(till.ask(new Till.Close()));
-            kit.await(till.ask(pay(5L)));
+ assertThat(kit.ids(Till.class)).isEmpty();
+ kit.await(till.ask(pay(5L)));
             kit.settle();
 
             assertThat(kit.state(Till.class, "t")).isEqualTo(List.of("ok"));
@@ -349,14 +349,14 @@ class StoredCallsTest {
     }
 
     @Test
-    void a_reply_that_erases_its_entity_waits_for_the_other_calls() {
+    void a_reply_that_erases_its_entity_does_not_repeat_the_other_calls() {
         try (ClusterKit kit = ClusterKit.of(application(bank), 1)) {
             kit.await(kit.entity(Voucher.class, "v").ask(new Voucher.Redeem()));
             kit.advance(Duration.ofSeconds(1));
 
             bank.attempts.get(0).outcome().complete("ok");
             kit.advance(Duration.ofSeconds(5));
-            assertThat(kit.ids(Voucher.class)).containsExactly("v");
+            assertThat(kit.ids(Voucher.class)).isEmpty();
             bank.attempts.get(1).outcome().complete("ok");
             kit.advance(Duration.ofMinutes(1));
 

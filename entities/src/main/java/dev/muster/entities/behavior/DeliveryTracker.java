@@ -306,6 +306,23 @@ public final class DeliveryTracker {
         }
     }
 
+    /** Adds the outcome of a finished process to its erasure, for the senders that have not come for it yet. */
+    public void answerDeferredMessages(EntityBehavior behavior) {
+        Inbox inbox = inbox();
+        TaggedReplyHandler.Outcome outcome = inbox == null ? null : behavior.handlers().findOutcome();
+        if (inbox == null || outcome == null) {
+            return;
+        }
+        List<DeliveryEntry> answered = new ArrayList<>();
+        for (OutboxMessageKey key : inbox.deferredMessages()) {
+            if (!(currentInput instanceof KeyedMessage current && current.key().origin().equals(key.origin()))) {
+                answered.add(new HandledMessage(
+                        key.origin(), key.number(), toStoredReply(key, outcome.request(), outcome.reply())));
+            }
+        }
+        addToPendingWrite(List.of(), answered);
+    }
+
     /** Returns whether an earlier release has stored that the current input must not erase the entity. */
     public boolean isOvertakenErasure() {
         return findOvertakenErasure() != null;

@@ -356,6 +356,10 @@ public final class HandlerRegistry {
                 || responseHandlers.tagged.admitKeyedRequest(request, firstTriedMillis);
     }
 
+    TaggedReplyHandler.@Nullable Outcome findOutcome() {
+        return responseHandlers == null || responseHandlers.tagged == null ? null : responseHandlers.tagged.findOutcome();
+    }
+
     List<DeliveryEntry> entriesForStoredReply() {
         return responseHandlers == null || responseHandlers.tagged == null
                 ? List.of()

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * that sent it.
  */
 public interface TaggedReplyHandler {
+    /** The reply or rejection of a process, for the class of requests that wait for its end. */
+    record Outcome(Class<?> request, BehaviorOutput reply) {}
+
     /**
      * Called by the host once, before recovery.
      *
@@ -58,6 +61,10 @@ public interface TaggedReplyHandler {
      * @return false if the request may have run before an erasure, so that its handler must not run
      */
     boolean admitKeyedRequest(Object request, long firstTriedMillis);
+
+    /** Returns the outcome that an erasure stores for the messages whose replies are deferred, or null before the end. */
+    @Nullable
+    Outcome findOutcome();
 
     /** Returns whether a rejection of this request only means that there was nothing to do. */
     default boolean isRejectionHarmless(Class<?> request) {

@@ -126,6 +126,14 @@ public final class Inbox {
         return latest != null && latest.number() == key.number() && latest.isDeferred();
     }
 
+    /** Returns the handled messages that have no reply yet. */
+    public List<OutboxMessageKey> deferredMessages() {
+        return lastMessageBySender.values().stream()
+                .filter(HandledMessage::isDeferred)
+                .map(handled -> new OutboxMessageKey(handled.origin(), handled.number(), 0))
+                .toList();
+    }
+
     private @Nullable EncodedReply challengeUnlessTokenMatches(OutboxMessageKey key) {
         Long token = challengeTokens.get(key.origin());
         if (token != null && token == (key.token() & ~OutboxMessageKey.REFUSAL_BIT)) {

@@ -46,6 +46,9 @@ public interface WorkflowHost<W extends Workflow<W, P>, P> {
 
     Request<W, ?> createStartRequest(P plan);
 
+    /** Returns the class of the request that starts the workflow and waits for its end. */
+    Class<?> runRequestClass();
+
     /** Creates the request with which a parent fetches the final plan of a child. */
     Request<W, ?> createResultRequest();
 

@@ -207,6 +207,12 @@ public final class WorkflowRunner<P> implements WorkflowRuntime<P>, TaggedReplyH
         return (Effect<P>) effect;
     }
 
+    @Override
+    public @Nullable Outcome findOutcome() {
+        WorkflowState<P> state = context().storedState();
+        return state.isFinished() ? new Outcome(host.runRequestClass(), outcomeOf(state)) : null;
+    }
+
     private BehaviorOutput outcomeOf(WorkflowState<P> state) {
         if (!state.isFinished()) {
             return new BehaviorOutput.DeferReply(context().runWaiters());
