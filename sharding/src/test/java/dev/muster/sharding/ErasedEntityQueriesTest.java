@@ -227,7 +227,6 @@ class ErasedEntityQueriesTest {
             kit.restart();
             kit.advance(SEVERAL_TICKS);
 
-            
             assertThat(kit.ids(Cart.class)).isEmpty();
         }
     }

@@ -66,10 +66,9 @@ class ErasingMessagesTest {
 
         record Get() implements Request<Bank, String> {}
 
-
         Bank(BooleanSupplier isBroken) {
             super("");
-            
+
             on(Get.class, get -> reply(state()));
             on(Send.class, send -> {
                 EntityRef<Account> account = entity(Account.class, "a");
@@ -224,5 +223,4 @@ class ErasingMessagesTest {
 
         assertThat(bank.await(new Bank.Get())).isEqualTo("dropped".repeat(30));
     }
-
 }

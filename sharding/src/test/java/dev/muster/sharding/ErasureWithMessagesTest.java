@@ -93,7 +93,6 @@ class ErasureWithMessagesTest {
         cluster.awaitNotes("mixed", "new");
     }
 
-
     @Test
     void a_reply_handler_erases_its_entity() {
         cluster.run(
@@ -130,7 +129,6 @@ class ErasureWithMessagesTest {
         cluster.awaitNotes("twice");
     }
 
-
     @Test
     void a_message_to_itself_erases_the_entity() {
         cluster.run(
@@ -150,10 +148,7 @@ class ErasureWithMessagesTest {
                 self -> self.send("knot", List.of(new Erase(), new Note("later")))
                         .thenDone());
 
-        cluster.awaitNotes(
-                "knot",
-                
-                "later");
+        cluster.awaitNotes("knot", "later");
     }
 
     @ParameterizedTest
@@ -178,7 +173,6 @@ class ErasureWithMessagesTest {
         cluster.kit().settle();
         assertThat(ring).allMatch(id -> cluster.notes(id).isEmpty());
     }
-
 
     @Test
     void a_receiver_that_queries_an_erased_sender_does_not_activate_it() {

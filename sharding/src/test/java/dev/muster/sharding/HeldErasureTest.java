@@ -69,7 +69,8 @@ class HeldErasureTest {
 
     @Test
     void the_events_of_a_new_entity_reach_the_log_after_the_erasure() {
-        ClusterKit.Collected<Update<Log.Noted>> feed = kit.collect(kit.eventsOf(Log.class, "e").after(0));
+        ClusterKit.Collected<Update<Log.Noted>> feed =
+                kit.collect(kit.eventsOf(Log.class, "e").after(0));
         kit.advance(ofSeconds(1));
         LOG.erase(kit);
         LOG.noteOnce(kit, "a");

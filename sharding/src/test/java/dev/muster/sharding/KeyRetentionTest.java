@@ -311,8 +311,8 @@ class KeyRetentionTest {
         addKeys(kind, 0, MANY);
         List<Snapshot> leftovers = archiveOf(kind);
         kind.erase(kit);
- kit.advance(Duration.ofHours(25));
- leftovers.forEach(this::save);
+        kit.advance(Duration.ofHours(25));
+        leftovers.forEach(this::save);
         kit.restart();
 
         addKeys(kind, 0, MANY);
@@ -410,7 +410,7 @@ class KeyRetentionTest {
 
         kind.erase(kit);
 
- assertRefusedAcrossRestart(kind);
+        assertRefusedAcrossRestart(kind);
     }
 
     /** The key with the number n must be the entity's request n + 1. */

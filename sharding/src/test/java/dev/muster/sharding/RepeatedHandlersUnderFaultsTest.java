@@ -361,7 +361,6 @@ class RepeatedHandlersUnderFaultsTest {
         assertThat(app.state(Shop.class, "s")).isEqualTo(1);
     }
 
-
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_repeating_timer_does_not_repeat_its_ask(boolean repeats) {

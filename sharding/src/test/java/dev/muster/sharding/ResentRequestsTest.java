@@ -68,7 +68,6 @@ class ResentRequestsTest {
 
         record AwaitCount(int count) implements Request<Till, Integer> {}
 
-
         record SendCharge() implements Request<Till, Void> {}
 
         record Cancel() implements Request<Till, Void> {}
@@ -322,7 +321,7 @@ class ResentRequestsTest {
         app.settle();
 
         assertThat(doubles.runs).isOne();
- assertThat(app.trace()).containsOnlyOnce("is erased");
+        assertThat(app.trace()).containsOnlyOnce("is erased");
     }
 
     @Test
@@ -468,7 +467,6 @@ class ResentRequestsTest {
         assertThat(app.await(reply)).isEqualTo(2);
     }
 
-
     @Test
     void an_erasure_does_not_wait_for_the_call_of_a_parked_request() {
         CompletionStage<Integer> reply = till.once("k").ask(new Till.Charge());
@@ -490,7 +488,6 @@ class ResentRequestsTest {
         assertThatThrownBy(() -> app.await(reply)).hasCauseInstanceOf(RequestForgotten.class);
         assertThat(doubles.runs).isOne();
     }
-
 
     @Test
     void a_message_whose_call_was_cut_off_by_an_erasure_is_not_handled_anew() {

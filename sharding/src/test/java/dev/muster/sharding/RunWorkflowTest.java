@@ -446,7 +446,7 @@ class RunWorkflowTest {
         await(keyed.ask(Bid.run(Plan.of("pause")), ofMinutes(1)));
 
         await(bid.ask(Bid.forget(), ofMinutes(1)));
- for (int round = 0; round < 2; round++) {
+        for (int round = 0; round < 2; round++) {
             assertThatThrownBy(() -> keyed.await(Bid.run(Plan.of("pause")))).isInstanceOf(RequestForgotten.class);
             app.restart();
         }
@@ -492,7 +492,8 @@ class RunWorkflowTest {
         bid.await(Bid.forget());
 
         assertThatThrownBy(() -> await(run("pause", true, ofMinutes(1)))).isInstanceOf(RequestForgotten.class);
-        assertThat(await(bid.once("other").ask(Bid.run(Plan.of("pause")), ofMinutes(1)))).isEqualTo(PAID);
+        assertThat(await(bid.once("other").ask(Bid.run(Plan.of("pause")), ofMinutes(1))))
+                .isEqualTo(PAID);
         assertThat(charges).hasSize(2);
     }
 

@@ -333,14 +333,14 @@ class StoredCallsTest {
             EntityRef<Till> till = kit.entity(Till.class, "t");
             kit.await(till.ask(pay(5L)));
             kit.await(till.ask(new Till.Close()));
- kit.advance(Duration.ofSeconds(1));
- assertThat(bank.attempts).hasSize(1);
+            kit.advance(Duration.ofSeconds(1));
+            assertThat(bank.attempts).hasSize(1);
 
             bank.attempts.get(0).outcome().completeExceptionally(new IOException("down"));
             bank.answer = attempt -> completedFuture("ok");
             kit.settle();
- assertThat(kit.ids(Till.class)).isEmpty();
- kit.await(till.ask(pay(5L)));
+            assertThat(kit.ids(Till.class)).isEmpty();
+            kit.await(till.ask(pay(5L)));
             kit.settle();
 
             assertThat(kit.state(Till.class, "t")).isEqualTo(List.of("ok"));

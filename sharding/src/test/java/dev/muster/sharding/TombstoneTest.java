@@ -62,7 +62,9 @@ class TombstoneTest {
                             .thenSend(entity(Clerk.class, "clerk"), new Clerk.File(report.text()))
                             .thenDone());
             on(Erase.class, erase -> forget().thenRun(last -> world.erasures++).thenDone());
-            onReply(Clerk.File.class, (file, none) -> persist(new Noted("filed " + file.text())).thenDone());
+            onReply(
+                    Clerk.File.class,
+                    (file, none) -> persist(new Noted("filed " + file.text())).thenDone());
         }
 
         @Override
@@ -95,7 +97,9 @@ class TombstoneTest {
                             .thenSend(entity(Clerk.class, "clerk"), new Clerk.File(report.text()))
                             .thenDone());
             on(Erase.class, erase -> forget().thenRun(last -> world.erasures++).thenDone());
-            onReply(Clerk.File.class, (file, none) -> save(plus(state(), "filed " + file.text())).thenDone());
+            onReply(
+                    Clerk.File.class,
+                    (file, none) -> save(plus(state(), "filed " + file.text())).thenDone());
         }
 
         @Override
@@ -126,7 +130,9 @@ class TombstoneTest {
 
         private <E extends Entity<E>> Effect<Void> send(Kind<E> kind, String text) {
             return save(state())
-                    .thenSend(entity(kind.type(), "e"), text.isEmpty() ? kind.erase() : kind.note().apply(text))
+                    .thenSend(
+                            entity(kind.type(), "e"),
+                            text.isEmpty() ? kind.erase() : kind.note().apply(text))
                     .thenDone();
         }
 
@@ -161,6 +167,10 @@ class TombstoneTest {
 
         void erase(ClusterKit kit) {
             in(kit).await(erase);
+        }
+
+        void tellErasure(ClusterKit kit) {
+            in(kit).tell(erase);
         }
 
         Clerk.Send message(String text) {
@@ -334,12 +344,31 @@ class TombstoneTest {
         assertThat(world.activations).isEmpty();
     }
 
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void an_erasing_tell_outlasts_an_outage_that_begins_at_any_of_its_steps(Kind<?> kind) {
+        for (int delayMillis = 0; delayMillis < 20; delayMillis++) {
+            kind.noteOnce(kit, "secret " + delayMillis);
+
+            kind.tellErasure(kit);
+            kit.advance(ofMillis(delayMillis));
+            kit.cluster().store().setDown(true);
+            kit.advance(ofSeconds(20));
+            kit.cluster().store().setDown(false);
+            kit.advance(ofMinutes(2));
+
+            assertThat(kind.notes(kit)).as("after %d ms", delayMillis).isEqualTo(List.of());
+            assertThat(kit.ids(kind.type())).isEmpty();
+        }
+    }
+
     /** Every fault can strike between the steps of an erasure, the upkeep of its tombstone, and the next entity's write. */
     @ParameterizedTest
     @MethodSource("kinds")
     void messages_take_effect_once_across_erasures_under_faults(Kind<?> kind) {
         ClusterKit.explore(60, World::new, World::application, (faulty, app) -> {
-            List<String> sent = IntStream.range(0, 4).mapToObj(round -> "m" + round).toList();
+            List<String> sent =
+                    IntStream.range(0, 4).mapToObj(round -> "m" + round).toList();
             for (String text : sent) {
                 faulty.isClerkDown = true;
                 app.stopFaults();
@@ -360,7 +389,9 @@ class TombstoneTest {
             app.stopFaults();
             app.advance(ofMinutes(10));
 
-            assertThat(clerkNotes(app)).filteredOn(text -> !text.contains("e")).containsExactlyElementsOf(plus(sent, "last"));
+            assertThat(clerkNotes(app))
+                    .filteredOn(text -> !text.contains("e"))
+                    .containsExactlyElementsOf(plus(sent, "last"));
             assertThat(clerkNotes(app)).filteredOn("erased"::equals).hasSize(sent.size() + 1);
             assertThat(app.ids(kind.type())).isEmpty();
             assertThat(kind.tombstone(app)).isEmpty();
@@ -372,7 +403,8 @@ class TombstoneTest {
     }
 
     static List<String> clerkNotes(ClusterKit kit) {
-        return ((List<?>) kit.state(Clerk.class, "clerk")).stream().map(String.class::cast).toList();
+        return ((List<?>) kit.state(Clerk.class, "clerk"))
+                .stream().map(String.class::cast).toList();
     }
 
     private static List<String> plus(List<String> notes, String text) {

@@ -309,13 +309,15 @@ public final class DeliveryTracker {
     /** Adds the outcome of a finished process to its erasure, for the senders that have not come for it yet. */
     public void answerDeferredMessages(EntityBehavior behavior) {
         Inbox inbox = inbox();
-        TaggedReplyHandler.Outcome outcome = inbox == null ? null : behavior.handlers().findOutcome();
+        TaggedReplyHandler.Outcome outcome =
+                inbox == null ? null : behavior.handlers().findOutcome();
         if (inbox == null || outcome == null) {
             return;
         }
         List<DeliveryEntry> answered = new ArrayList<>();
         for (OutboxMessageKey key : inbox.deferredMessages()) {
-            if (!(currentInput instanceof KeyedMessage current && current.key().origin().equals(key.origin()))) {
+            if (!(currentInput instanceof KeyedMessage current
+                    && current.key().origin().equals(key.origin()))) {
                 answered.add(new HandledMessage(
                         key.origin(), key.number(), toStoredReply(key, outcome.request(), outcome.reply())));
             }

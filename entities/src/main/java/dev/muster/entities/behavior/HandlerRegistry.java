@@ -357,7 +357,9 @@ public final class HandlerRegistry {
     }
 
     TaggedReplyHandler.@Nullable Outcome findOutcome() {
-        return responseHandlers == null || responseHandlers.tagged == null ? null : responseHandlers.tagged.findOutcome();
+        return responseHandlers == null || responseHandlers.tagged == null
+                ? null
+                : responseHandlers.tagged.findOutcome();
     }
 
     List<DeliveryEntry> entriesForStoredReply() {

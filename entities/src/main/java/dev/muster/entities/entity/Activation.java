@@ -220,7 +220,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 perform(lifecycle().onStoreResult(report.result(), conditions), report);
             }
         } else if (message instanceof RememberedEntitiesActor.Updated updated) {
-            perform(lifecycle().onRememberedListUpdated(updated.failure() == null, conditions), updated.failure());
+            onRememberedListUpdated(updated.failure());
         } else if (message instanceof EntityStorage.Continuation continuation) {
             if (continuation.from() == storage) {
                 continuation.step().run();
@@ -320,6 +320,15 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         }
     }
 
+    /** A failed list reports to all entities of its shard, so an erasure can get several results for one mark. */
+    private void onRememberedListUpdated(@Nullable Throwable failure) {
+        boolean isKept = lifecycle().phase() == Phase.MARKING
+                && (turns().isAwaitingRetry() || (failure != null && tryKeepWrite(failure, false)));
+        if (!isKept) {
+            perform(lifecycle().onRememberedListUpdated(failure == null, conditions), failure);
+        }
+    }
+
     /** A wake-up that was stored after the lease expired may be unknown to the shard's next owner. */
     private void startWaitingWrite(WakeupEntry.Registered registration) {
         Throwable failure = registration.failure();
@@ -341,7 +350,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     /** While a failed write waits for the store, tells wait with it and asks are refused, as after any such failure. */
     private boolean tryKeepWrite(Throwable cause, boolean mayBeStored) {
-        if (lifecycle().phase() != Phase.WRITING || !turns().tryKeepWrite(cause, mayBeStored)) {
+        if (!isWriting() || lifecycle().phase() == Phase.UNREGISTERING || !turns().tryKeepWrite(cause, mayBeStored)) {
             return false;
         }
         getOrCreateQueue().setStoppedBy(RequestObstacle.STORE_FAILED);

@@ -274,13 +274,17 @@ final class Commit {
 
     /** Returns whether a write that has failed is tried again by this instance; see {@link KeptWrite}. */
     boolean tryKeep(Throwable cause, boolean mayBeStored) {
-        if (state != State.STARTED || isErasure() || (mayBeStored && versionBefore == EntityStorage.UNKNOWN_VERSION)) {
+        if (state != State.STARTED || (mayBeStored && versionBefore == EntityStorage.UNKNOWN_VERSION)) {
             return false;
         }
         if (kept == null && needsInstance()) {
-            kept = new KeptWrite(instance, versionBefore, this::startWrite);
+            kept = new KeptWrite(instance, versionBefore, erasure == null ? this::startWrite : erasure::retry);
         }
         return kept != null && kept.tryRetryLater(cause);
+    }
+
+    boolean isAwaitingRetry() {
+        return kept != null && kept.isAwaitingRetry();
     }
 
     /** A workflow or a consumer resumes its work from its stored state, so only a tell would be lost to it. */

@@ -62,10 +62,23 @@ final class Erasure {
         }
     }
 
+    /** Repeats the step that has failed; see {@link KeptWrite}. */
+    void retry() {
+        switch (mailbox.lifecycle().phase()) {
+            case MARKING -> mark();
+            case ERASING -> write();
+            default -> registerWakeup(keepsEvents);
+        }
+    }
+
+    private void mark() {
+        mailbox.shard().tellOwner(new RememberedEntitiesActor.Mark(mailbox));
+    }
+
     private void begin() {
         boolean isRemembered = mailbox.shard().isRemembered();
         if (isRemembered) {
-            mailbox.shard().tellOwner(new RememberedEntitiesActor.Mark(mailbox));
+            mark();
         } else {
             write();
         }

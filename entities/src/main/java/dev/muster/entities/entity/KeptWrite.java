@@ -21,6 +21,7 @@ final class KeptWrite {
     private final Runnable write;
     private int attempts = 1;
     private boolean isGivenUp;
+    private boolean isAwaitingRetry;
 
     KeptWrite(EntityInstance instance, long versionBefore, Runnable write) {
         this.mailbox = instance.mailbox();
@@ -37,6 +38,7 @@ final class KeptWrite {
         if (isGivenUp || attempts >= MAX_ATTEMPTS || holdsUpMove) {
             return false;
         }
+        isAwaitingRetry = true;
         mailbox.tellAfter(Backoff.MAX_STORE_DELAY, new EntityStorage.Continuation(storage, () -> retry(cause)));
         return true;
     }
@@ -47,18 +49,28 @@ final class KeptWrite {
             return;
         }
         if (versionBefore == EntityStorage.UNKNOWN_VERSION) { // Such a write is kept only until it reaches the store.
-            write.run();
+            startAttempt();
             return;
         }
         storage.rewindTo(versionBefore, isUnchanged -> {
             if (isUnchanged) {
                 attempts++;
-                write.run();
+                startAttempt();
             } else {
                 isGivenUp = true;
                 reportFailure(cause);
             }
         });
+    }
+
+    private void startAttempt() {
+        isAwaitingRetry = false;
+        write.run();
+    }
+
+    /** Returns whether the last attempt has failed, and the next one has not started. */
+    boolean isAwaitingRetry() {
+        return isAwaitingRetry;
     }
 
     private void reportFailure(Throwable cause) {

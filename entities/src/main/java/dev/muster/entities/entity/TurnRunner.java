@@ -365,6 +365,10 @@ final class TurnRunner {
         perform(tail);
     }
 
+    boolean isAwaitingRetry() {
+        return commit != null && commit.isAwaitingRetry();
+    }
+
     /** See {@link Commit#tryKeep}. */
     boolean tryKeepWrite(Throwable cause, boolean mayBeStored) {
         return commit != null && commit.tryKeep(cause, mayBeStored);

@@ -92,8 +92,8 @@ final class WriteEncoder {
         tracker.prepareWrite(
                 instance.behavior(), instance.typeContext().environment().now(), TraceContext.NONE, () -> {});
         if (turn.effect() instanceof BehaviorOutput.Erase) {
- tracker.answerDeferredMessages(instance.behavior());
- instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
+            tracker.answerDeferredMessages(instance.behavior());
+            instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
         }
     }
 

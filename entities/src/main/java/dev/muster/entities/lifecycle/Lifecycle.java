@@ -290,9 +290,9 @@ public final class Lifecycle {
     public List<Output> onStoreResult(StoreResult result, Conditions conditions) {
         boolean hasSucceeded = result == StoreResult.SUCCEEDED;
         return switch (phase) {
-            case INACTIVE, REGISTERING, DORMANT, MARKING, UNREGISTERING, BACKING_OFF, AWAITING_LEASE -> NONE;
+            case INACTIVE, REGISTERING, DORMANT, UNREGISTERING, BACKING_OFF, AWAITING_LEASE -> NONE;
             case RECOVERING -> List.of(hasSucceeded ? Output.FINISH_RECOVERY : Output.FAIL_START);
-            case ACTIVE -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : NONE;
+            case ACTIVE, MARKING -> result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : NONE;
             case WRITING ->
                 result == StoreResult.FAILED ? stopAfterStoreFailure(conditions) : endWrite(hasSucceeded, conditions);
             case ERASING -> hasSucceeded ? continueErasure(conditions) : stopAfterStoreFailure(conditions);

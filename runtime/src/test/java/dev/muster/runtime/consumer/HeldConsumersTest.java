@@ -2,7 +2,6 @@ package dev.muster.runtime.consumer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.muster.persistence.EntityEvent;
 import dev.muster.runtime.ApplicationKit;
@@ -109,17 +108,20 @@ class HeldConsumersTest {
     }
 
     @Test
-    void an_erasing_ask_is_refused_with_the_reason() {
+    void an_erasing_ask_succeeds_and_the_consumer_still_gets_the_event() {
         try (ApplicationKit app = stalled(1)) {
-            assertThatThrownBy(() -> app.entity(Old.Cart.class, "a").await(new Old.Cart.Erase()))
-                    .hasMessageContaining("the consumer [till] was stalled by a release");
+            app.entity(Old.Cart.class, "a").await(new Old.Cart.Erase());
+            assertThat(app.state(Old.Cart.class, "a")).isEqualTo(0L);
 
-            assertThat(app.state(Old.Cart.class, "a")).isEqualTo(1L);
+            app.switchTo(newRelease());
+            app.advance(LONG);
+
+            assertThat(handled).containsExactly("1", "erased");
         }
     }
 
     @Test
-    void an_erasing_reminder_waits_through_restarts_until_the_consumer_has_the_event() {
+    void the_events_of_an_erased_entity_stay_through_restarts_until_the_consumer_has_the_event() {
         for (int seed = 0; seed < 5; seed++) {
             handled.clear();
             try (ApplicationKit app = stalled(seed)) {
@@ -137,7 +139,7 @@ class HeldConsumersTest {
     }
 
     @Test
-    void an_erasing_tell_outlasts_the_rollout_in_order_without_futile_attempts() {
+    void a_held_consumer_gets_the_erasure_before_the_events_of_the_next_entity() {
         try (ApplicationKit app = behindAfterRollout()) {
             cart(app).tell(new New.Cart.Erase());
             cart(app).tell(new New.Cart.Pay());

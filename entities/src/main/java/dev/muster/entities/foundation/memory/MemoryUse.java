@@ -7,7 +7,7 @@ public enum MemoryUse {
     /** Requests that wait for their entity, and the writes in progress. */
     QUEUED,
     /**
-     * Asks that wait for a full outbox or an erasure. They are separate, so that they cannot crowd out the messages
+     * Asks that wait for a full outbox. They are separate, so that they cannot crowd out the messages
      * that they wait for.
      */
     BLOCKED,
