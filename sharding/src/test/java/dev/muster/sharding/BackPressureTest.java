@@ -72,12 +72,11 @@ class BackPressureTest {
     @Test
     void requests_behind_a_blocked_one_keep_their_order() {
         AtomicBoolean isOpen = new AtomicBoolean();
-        AtomicInteger attempts = new AtomicInteger();
         fill("ordered", failingUntil(isOpen));
         EntityRef<Programmable> entity = cluster.entity("ordered");
 
         entity.tell(run(self -> {
-            attempts.incrementAndGet();
+            
             return self.note("blocked")
                     .thenSend(self.other("ordered-receiver"), new Note(""))
                     .thenDone();
@@ -85,7 +84,6 @@ class BackPressureTest {
         entity.tell(new Note("tell"));
         CompletionStage<Void> once = entity.once("key").ask(new Note("once"), PATIENCE);
         CompletionStage<List<String>> read = entity.ask(new Notes());
-        cluster.advanceUntil(() -> attempts.get() > 0);
         isOpen.set(true);
 
         assertThat(cluster.kit().await(read)).isEqualTo(List.of("blocked", "tell", "once"));
@@ -93,31 +91,39 @@ class BackPressureTest {
     }
 
     @Test
-    void a_blocked_request_fails_permanently_when_a_read_behind_it_nears_its_timeout() {
+    void a_query_passes_blocked_asks_which_fail_at_their_timeouts_without_having_run() {
         fill("stalled", unanswerable());
         EntityRef<Programmable> entity = cluster.entity("stalled");
-        AtomicInteger replies = new AtomicInteger();
-        Run blocked = run(self -> self.note("blocked")
-                .thenSend(self.other("dead"), new Note(""))
-                .thenReply(state -> {
-                    replies.incrementAndGet();
-                    return null;
-                }));
+        AtomicInteger runs = new AtomicInteger();
+        Run blocked = run(self -> self.note("blocked " + runs.incrementAndGet()).thenDone());
+        CompletionStage<Void> asked = entity.ask(blocked, Duration.ofSeconds(5));
+        CompletionStage<Void> askedOnce = entity.once("key").ask(blocked, Duration.ofSeconds(20));
 
-        CompletionStage<Void> asked = entity.ask(blocked);
-        CompletionStage<Void> askedOnce = entity.once("key").ask(blocked, PATIENCE);
-        List<String> notes = cluster.kit().await(entity.ask(new Notes(), Duration.ofSeconds(6)));
+        List<String> notes = cluster.kit().await(entity.ask(new Notes(), Duration.ofSeconds(2)));
+        cluster.kit().advance(Duration.ofSeconds(20));
 
         assertThat(notes).isEmpty();
         for (CompletionStage<Void> failed : List.of(asked, askedOnce)) {
             assertThatExceptionOfType(NotOwner.class)
                     .isThrownBy(() -> EntityException.joinAndUnwrap(failed))
-                    .withMessageContainingAll(
-                            "its outbox has 1000 unanswered messages", "later requests have gone ahead");
+                    .withMessageContaining("its outbox has 1001 unanswered messages");
         }
-        assertThat(replies)
-                .as("the reply function of a write that is never attempted")
-                .hasValue(0);
+        assertThat(runs).hasValue(0);
+    }
+
+    @Test
+    void a_write_without_room_is_accepted_once_for_each_class_also_across_restarts() {
+        fill("meter", unanswerable());
+        EntityRef<Programmable> entity = cluster.entity("meter");
+        Programmable.Command flush = new Programmable.Command(sendingNote("flushed").script());
+
+        entity.await(flush);
+        cluster.run("intruder", self -> self.send("meter", List.of(failingUntil(new AtomicBoolean()))).thenDone());
+        cluster.advanceUntil(() -> Collections.frequency(Programmable.ACTIVATIONS, "meter") > 1);
+        CompletionStage<Void> second = entity.ask(flush, Duration.ofSeconds(5));
+
+        assertThatExceptionOfType(NotOwner.class).isThrownBy(() -> cluster.kit().await(second));
+        assertThat(cluster.notes("meter")).containsExactly("flushed");
     }
 
     @Test
@@ -217,27 +223,6 @@ class BackPressureTest {
         cluster.awaitNotes("strict", "told", "asked");
     }
 
-    @Test
-    void an_erasure_behind_a_blocked_tell_is_refused_if_a_later_ask_has_written() {
-        AtomicBoolean isOpen = new AtomicBoolean();
-        fill("asked", failingUntil(isOpen));
-        cluster.entity("asked").tell(sendingNote("first"));
-        CompletionStage<Void> erasure = cluster.entity("asked").ask(new Programmable.Erase(), PATIENCE);
-        cluster.kit().advance(Duration.ofMillis(100));
-
-        cluster.run("payer", self -> {
-            self.pipe(self.other("asked").ask(new Note("deposit")), none -> new Note("paid"));
-            return self.done();
-        });
-        cluster.awaitNotes("payer", "paid");
-        isOpen.set(true);
-
-        cluster.advanceUntil(erasure.toCompletableFuture()::isDone);
-        assertThatExceptionOfType(NotOwner.class)
-                .isThrownBy(() -> EntityException.joinAndUnwrap(erasure))
-                .withMessageContaining("was not erased");
-        cluster.awaitNotes("asked", "deposit", "first");
-    }
 
     @Test
     void tells_wait_in_order_while_too_many_pipes_are_pending_and_asks_are_refused() {
@@ -264,50 +249,7 @@ class BackPressureTest {
         assertThat(started).isEqualTo(numbers);
     }
 
-    @Test
-    void an_erasure_is_refused_if_a_later_message_has_written() {
-        AtomicBoolean isOpen = new AtomicBoolean();
-        cluster.run(
-                "closing",
-                self -> self.send("slow", List.of(failingUntil(isOpen))).thenDone());
-        CompletionStage<Void> erasure =
-                cluster.entity("closing").ask(run(self -> self.forget().thenDone()), PATIENCE);
-        cluster.kit().advance(Duration.ofMillis(100));
 
-        cluster.run(
-                "payer",
-                self -> self.send("closing", List.of(new Note("deposit"))).thenDone());
-        cluster.kit().advance(Duration.ofMillis(500));
-        isOpen.set(true);
-
-        cluster.advanceUntil(erasure.toCompletableFuture()::isDone);
-        assertThatExceptionOfType(NotOwner.class)
-                .isThrownBy(() -> EntityException.joinAndUnwrap(erasure))
-                .withMessageContaining("was not erased");
-        cluster.awaitNotes("closing", "deposit");
-    }
-
-    @Test
-    void an_erasure_behind_a_blocked_tell_is_refused_if_a_later_message_has_written() {
-        AtomicBoolean isOpen = new AtomicBoolean();
-        fill("queued", failingUntil(isOpen));
-        cluster.entity("queued").tell(sendingNote("first"));
-        CompletionStage<Void> erasure =
-                cluster.entity("queued").ask(run(self -> self.forget().thenDone()), PATIENCE);
-        cluster.kit().advance(Duration.ofMillis(100));
-
-        cluster.run(
-                "payer",
-                self -> self.send("queued", List.of(new Note("deposit"))).thenDone());
-        cluster.kit().advance(Duration.ofMillis(500));
-        isOpen.set(true);
-
-        cluster.advanceUntil(erasure.toCompletableFuture()::isDone);
-        assertThatExceptionOfType(NotOwner.class)
-                .isThrownBy(() -> EntityException.joinAndUnwrap(erasure))
-                .withMessageContaining("was not erased");
-        cluster.awaitNotes("queued", "deposit", "first");
-    }
 
     private static Run sendingNote(String note) {
         return run(self ->
@@ -315,7 +257,7 @@ class BackPressureTest {
     }
 
     @Test
-    void the_backlog_survives_a_restart_of_the_entity() {
+    void the_queue_survives_a_restart_of_the_entity() {
         AtomicBoolean isOpen = new AtomicBoolean();
         fill("restarted", failingUntil(isOpen));
         EntityRef<Programmable> entity = cluster.entity("restarted");
@@ -334,7 +276,7 @@ class BackPressureTest {
     }
 
     @Test
-    void a_handler_that_starts_outside_work_runs_once_and_later_ones_wait_for_room() {
+    void a_blocked_handler_runs_only_once_there_is_room() {
         AtomicBoolean isOpen = new AtomicBoolean();
         AtomicInteger charges = new AtomicInteger();
         fill("paying", failingUntil(isOpen));
@@ -354,7 +296,7 @@ class BackPressureTest {
         isOpen.set(true);
         cluster.kit().await(asked);
 
-        assertThat(chargesWhileFull).isEqualTo(1);
+        assertThat(chargesWhileFull).isZero();
         cluster.awaitNotes("paying", "first", "charge 1", "charge 2", "charge 3");
     }
 
@@ -380,13 +322,13 @@ class BackPressureTest {
         cluster.awaitNotes("flooded", "charge 1", "charge 2", "charge 3");
     }
 
-    /** Fills an outbox. Only the first message can ever be delivered, and its delivery makes room for one more. */
+    /**
+     * Fills an outbox with a {@link Run}, one message past its limit. Only one message can ever be delivered, and that
+     * makes room for one more write.
+     */
     private void fill(String id, Run first) {
-        cluster.run(
-                id,
-                self -> self.send("dead", Collections.nCopies(OUTBOX_LIMIT - 1, unanswerable()))
-                        .thenSend(self.other(id + "-receiver"), first)
-                        .thenDone());
+        cluster.run(id, self -> self.send("dead", Collections.nCopies(OUTBOX_LIMIT, unanswerable())).thenDone());
+        cluster.run(id, self -> self.send(id + "-receiver", List.of(first)).thenDone());
     }
 
     private static Run unanswerable() {

@@ -110,12 +110,13 @@ class DeliveryLimitsTest {
     void the_kit_rejects_a_request_when_the_outbox_is_full_and_stays_usable() {
         kit.ask(run(self ->
                 self.send("other", Collections.nCopies(10_000, new Note(""))).thenDone()));
+        kit.ask(run(self -> self.send("other", List.of(new Note(""))).thenDone()));
 
         assertThatExceptionOfType(NotOwner.class)
                 .isThrownBy(() -> kit.ask(run(self -> self.note("lost")
                         .thenSend(self.other("other"), new Note(""))
                         .thenDone())))
-                .withMessageContaining("its outbox has 10000 unanswered messages");
+                .withMessageContaining("its outbox has 10001 unanswered messages");
 
         kit.ask(new Note("stored"));
         assertThat(kit.state()).isEqualTo(List.of("stored"));

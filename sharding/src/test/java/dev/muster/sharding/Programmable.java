@@ -59,7 +59,7 @@ final class Programmable extends EventSourcedEntity<Programmable, List<String>, 
         on(Run.class, run -> SCRIPTS.get(run.script()).apply(this));
         on(Command.class, command -> SCRIPTS.get(command.script()).apply(this));
         on(Note.class, note -> note(note.text()).thenDone());
-        on(Notes.class, notes -> reply(state()));
+        onQuery(Notes.class, notes -> reply(state()));
         on(Erase.class, erase -> erase());
         onReply(
                 Run.class,

@@ -64,7 +64,7 @@ class FailureCodecTest {
                 arguments(plain(ReplyStatus.NOT_OWNER), frame(6, "x"), UNAVAILABLE, NOT_APPLIED, null),
                 arguments(
                         overtaken("x"),
-                        frame(6, "x; nothing was done, and later requests have gone ahead"),
+                        frame("010d00", 6, "x; nothing was done, and later requests have gone ahead"),
                         OVERTAKEN,
                         NOT_APPLIED,
                         null),

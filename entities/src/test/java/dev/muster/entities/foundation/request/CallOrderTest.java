@@ -1,0 +1,72 @@
+package dev.muster.entities.foundation.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.muster.entities.foundation.request.CallOrder.Member;
+import dev.muster.entities.foundation.request.CallOrder.Step;
+import org.junit.jupiter.api.Test;
+
+class CallOrderTest {
+    private static final Throwable REFUSAL = new IllegalStateException("refused");
+
+    private final CallOrder order = new CallOrder("T", "t", 0);
+    private final Member first = send();
+    private final Member second = send();
+
+    @Test
+    void a_refused_call_waits_for_the_outcome_of_a_later_one() {
+        order.onRefused(first, REFUSAL);
+
+        assertThat(order.onBackoffEnded(first, false)).isEqualTo(Step.WAIT);
+    }
+
+    @Test
+    void a_refused_call_fails_if_a_later_one_was_accepted() {
+        order.onRefused(first, REFUSAL);
+        order.onAccepted(second);
+        order.onAttemptEnded(second);
+
+        assertThat(order.onBackoffEnded(first, false)).isEqualTo(Step.FAIL);
+    }
+
+    @Test
+    void only_the_oldest_refused_call_is_sent_again_and_the_others_follow_once_it_is_accepted() {
+        order.onRefused(second, REFUSAL);
+        order.onRefused(first, REFUSAL);
+        Member third = send();
+
+        assertThat(order.onBackoffEnded(second, false)).isEqualTo(Step.WAIT);
+        assertThat(order.onBackoffEnded(first, false)).isEqualTo(Step.SEND);
+        order.onAccepted(first);
+
+        assertThat(order.onAttemptEnded(first)).isTrue();
+        assertThat(order.release()).isSameAs(second);
+        assertThat(order.release()).isSameAs(third);
+        assertThat(order.release()).isNull();
+    }
+
+    @Test
+    void a_release_stops_at_the_next_refusal() {
+        order.onRefused(second, REFUSAL);
+        send();
+        order.onAttemptEnded(first);
+
+        order.onRefused(order.release(), REFUSAL);
+
+        assertThat(order.release()).isNull();
+    }
+
+    @Test
+    void it_closes_with_its_last_call() {
+        assertThat(order.leave(first)).isFalse();
+        assertThat(order.leave(second)).isTrue();
+        assertThat(order.tryJoin(new Member())).isFalse();
+    }
+
+    private Member send() {
+        Member call = new Member();
+        order.tryJoin(call);
+        order.beforeFirstAttempt(call);
+        return call;
+    }
+}
