@@ -122,7 +122,9 @@ class BackPressureTest {
         cluster.advanceUntil(() -> Collections.frequency(Programmable.ACTIVATIONS, "meter") > 1);
         CompletionStage<Void> second = entity.ask(flush, Duration.ofSeconds(5));
 
-        assertThatExceptionOfType(NotOwner.class).isThrownBy(() -> cluster.kit().await(second));
+        cluster.kit().advance(Duration.ofSeconds(5));
+
+ assertThatExceptionOfType(NotOwner.class).isThrownBy(() -> EntityException.joinAndUnwrap(second));
         assertThat(cluster.notes("meter")).containsExactly("flushed");
     }
 
