@@ -285,6 +285,21 @@ class LimitedStoredCallsTest {
     }
 
     @Test
+    void a_permit_that_expires_behind_a_slow_write_is_not_used() {
+        start(FIVE_A_SECOND);
+        post("desk", Desk.Kind.LIMITED, texts(30));
+        kit.advance(Duration.ofSeconds(1));
+
+        kit.cluster().store().setSlowdown(Duration.ofSeconds(4));
+        kit.advance(Duration.ofSeconds(30));
+        kit.cluster().store().setSlowdown(Duration.ZERO);
+        kit.settle();
+
+        assertThat(mailer.texts).containsExactlyInAnyOrderElementsOf(texts(30));
+        mailer.assertWithin(FIVE_A_SECOND);
+    }
+
+    @Test
     void under_faults_the_limit_holds_and_each_reply_is_handled_once() {
         ClusterKit.explore(30, Mailer::new, flaky -> application(flaky, FIVE_A_SECOND), (flaky, faulty) -> {
             flaky.clock = faulty::now;

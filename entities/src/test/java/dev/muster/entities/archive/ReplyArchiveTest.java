@@ -3,6 +3,7 @@ package dev.muster.entities.archive;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.delivery.ArchiveHead;
 import dev.muster.entities.delivery.ArchiveLookup;
 import dev.muster.entities.delivery.DeliveryEntry;
 import dev.muster.entities.delivery.DeliveryRecord;
@@ -37,6 +38,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +56,7 @@ class ReplyArchiveTest {
     private DeliveryState state = newState();
     private ReplyArchive archive;
     private int keyCount;
+    private List<DeliveryRecord> journal;
 
     private static final class Blobs extends StubStore {
         final NavigableMap<Long, Snapshot> segments = new TreeMap<>();
@@ -206,6 +209,37 @@ class ReplyArchiveTest {
         assertThat(IntStream.range(keyCount, keyCount + 1000)).noneMatch(number -> isRefused(key(number)));
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {20, 150, 1000})
+    void a_replay_of_the_changes_refuses_the_same_keys_and_keeps_few_marks(int keysPerHour) {
+        journal = new ArrayList<>();
+        addKeysOneByOne(10 * keysPerHour, Duration.ofHours(1).dividedBy(keysPerHour));
+
+        state = newState();
+        journal.forEach(state::apply);
+        archive = open();
+
+        assertThat(IntStream.range(0, 9 * keysPerHour - 1)).allMatch(number -> isRefused(key(number)));
+        assertThat(state.replies().marks().groups().stream().flatMapToLong(group -> LongStream.of(group.hashes())))
+                .hasSizeLessThanOrEqualTo(102);
+    }
+
+    @Test
+    void an_erasure_drops_an_index_that_shares_the_secret_of_the_replies() {
+        ArchiveHead former = ArchiveHead.inFirstFormat(new UUID(1, 2), BlobNumbers.firstAt(nowMillis), nowMillis);
+        state.apply(new DeliveryRecord(
+                nowMillis + 1, List.of(), List.of(DeliveryEntry.RepliesArchived.of(0, former, null))));
+        IdempotencyKey archived = key(0);
+        archive = open();
+        nowMillis += 1000;
+
+        erase();
+
+        assertThat(state.replies().head()).isNull();
+        assertThat(isRefused(archived)).as("a retry that states its time").isTrue();
+        assertThat(isRefused(key(1))).isFalse();
+    }
+
     @Test
     void marks_add_at_most_a_kilobyte_to_the_data_of_a_durable_entity() {
         addKeysOneByOne(100, Duration.ofSeconds(36));
@@ -344,7 +378,11 @@ class ReplyArchiveTest {
 
     private void commit(List<StoredReply> replies) {
         state.expireReplies(nowMillis);
-        state.onWriteStored(state.prepareWrite(List.of(), replies, 0));
+        DeliveryRecord changes = state.prepareWrite(List.of(), replies, 0);
+        state.onWriteStored(changes);
+        if (journal != null) {
+            journal.add(changes);
+        }
         archive = archive == null ? open() : archive;
         archive.afterCommit();
         runSteps();
