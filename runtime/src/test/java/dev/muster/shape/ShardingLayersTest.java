@@ -47,6 +47,7 @@ class ShardingLayersTest {
             foundation.subscription:     api.codec api.protocol foundation.memory
             foundation.subscription:     foundation.request foundation.threads foundation.watch
             core.lifecycle:              foundation.request
+            core.queue:                  foundation.request
             core.journal:                api.* foundation.* core.pekko
             core.delivery:               api.* foundation.* core.journal
             core.archive:                api.* foundation.* core.delivery core.journal
@@ -55,7 +56,7 @@ class ShardingLayersTest {
             core.storage:                core.pekko.PluginValues
             core.keyed:                  api.* foundation.* core.behavior core.delivery
             core.entity:                 api.* foundation.* core.behavior core.delivery core.journal core.keyed
-            core.entity:                 core.archive core.lifecycle core.storage
+            core.entity:                 core.archive core.lifecycle core.queue core.storage
             core.outbox:                 api.* foundation.* core.behavior core.delivery core.entity core.lifecycle
             core.watch:                  api.* foundation.* core.behavior core.entity core.lifecycle core.storage
             core.pipe:                   api.* foundation.* core.behavior core.entity core.keyed core.lifecycle
@@ -151,6 +152,27 @@ class ShardingLayersTest {
                     .noneMatch(upper -> allows(allowed, upper + ".Any"));
             remaining.remove(name);
         });
+    }
+
+    @Test
+    void the_mailbox_of_an_entity_knows_no_turn_and_a_turn_knows_no_activation() {
+        String activation = "Activation|ActivationConditions|EntityInput|InternalInput|RequestInput|RequestAdmission";
+        String turn = "EntityInstance|EntityFeature|FeatureInput|Turn|RequestTurn|TurnRunner|Commit|WriteEncoder";
+        String mailbox = "\\w*Mailbox\\w*|QueuedInput|InputQueue|LocalEntities|ShardContext|SiblingWaits|BackPressure";
+
+        assertThat(findUses(mailbox, turn + "|" + activation)).isEmpty();
+        assertThat(findUses(turn, activation)).isEmpty();
+    }
+
+    /** Returns the classes of the package {@code entity} whose code, without its comments, names one of the others. */
+    private static List<String> findUses(String users, String others) {
+        Pattern use = Pattern.compile("\\b(" + others + ")\\b");
+        return MainSource.ALL.stream()
+                .filter(source -> source.name().matches("entities\\.entity\\.(" + users + ")"))
+                .filter(source -> use.matcher(source.text().replaceAll("(?s)/\\*.*?\\*/|//[^\\n]*", ""))
+                        .find())
+                .map(MainSource::name)
+                .toList();
     }
 
     @Test

@@ -76,7 +76,6 @@ class BackPressureTest {
         EntityRef<Programmable> entity = cluster.entity("ordered");
 
         entity.tell(run(self -> {
-            
             return self.note("blocked")
                     .thenSend(self.other("ordered-receiver"), new Note(""))
                     .thenDone();
@@ -115,16 +114,20 @@ class BackPressureTest {
     void a_write_without_room_is_accepted_once_for_each_class_also_across_restarts() {
         fill("meter", unanswerable());
         EntityRef<Programmable> entity = cluster.entity("meter");
-        Programmable.Command flush = new Programmable.Command(sendingNote("flushed").script());
+        Programmable.Command flush =
+                new Programmable.Command(sendingNote("flushed").script());
 
         entity.await(flush);
-        cluster.run("intruder", self -> self.send("meter", List.of(failingUntil(new AtomicBoolean()))).thenDone());
+        cluster.run(
+                "intruder",
+                self -> self.send("meter", List.of(failingUntil(new AtomicBoolean())))
+                        .thenDone());
         cluster.advanceUntil(() -> Collections.frequency(Programmable.ACTIVATIONS, "meter") > 1);
         CompletionStage<Void> second = entity.ask(flush, Duration.ofSeconds(5));
 
         cluster.kit().advance(Duration.ofSeconds(5));
 
- assertThatExceptionOfType(NotOwner.class).isThrownBy(() -> EntityException.joinAndUnwrap(second));
+        assertThatExceptionOfType(NotOwner.class).isThrownBy(() -> EntityException.joinAndUnwrap(second));
         assertThat(cluster.notes("meter")).containsExactly("flushed");
     }
 
@@ -225,7 +228,6 @@ class BackPressureTest {
         cluster.awaitNotes("strict", "told", "asked");
     }
 
-
     @Test
     void tells_wait_in_order_while_too_many_pipes_are_pending_and_asks_are_refused() {
         CompletableFuture<String> service = new CompletableFuture<>();
@@ -250,8 +252,6 @@ class BackPressureTest {
         cluster.advanceUntil(() -> ended.get() == numbers.size());
         assertThat(started).isEqualTo(numbers);
     }
-
-
 
     private static Run sendingNote(String note) {
         return run(self ->
@@ -329,7 +329,10 @@ class BackPressureTest {
      * makes room for one more write.
      */
     private void fill(String id, Run first) {
-        cluster.run(id, self -> self.send("dead", Collections.nCopies(OUTBOX_LIMIT, unanswerable())).thenDone());
+        cluster.run(
+                id,
+                self -> self.send("dead", Collections.nCopies(OUTBOX_LIMIT, unanswerable()))
+                        .thenDone());
         cluster.run(id, self -> self.send(id + "-receiver", List.of(first)).thenDone());
     }
 

@@ -3,10 +3,10 @@ package dev.muster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.ArrayList;
 import dev.muster.entityapi.schema.EntitySchema;
 import dev.muster.sharding.bridge.EntityTypeAccess;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -215,7 +215,9 @@ class HandlerRunsTest {
     @Test
     void keeping_a_rollback_refuses_a_new_event_and_holds_up_nothing() {
         setRollout(true);
-        app.cluster().runningNodes().forEach(node -> node.typeContextOf(Shop.class).rollout().setKeepsRollback(true));
+        app.cluster()
+                .runningNodes()
+                .forEach(node -> node.typeContextOf(Shop.class).rollout().setKeepsRollback(true));
         Shop.Sell sell = new Shop.Sell(Sale.NEW_EVENT, false);
 
         shop.tell(sell);

@@ -28,9 +28,11 @@ class KeyOrderTest {
 
         Log(List<Integer> committed) {
             super(0);
-            on(Append.class, append -> persist(new Appended(append.number()))
-                    .thenRun(count -> committed.add(append.number()))
-                    .thenDone());
+            on(
+                    Append.class,
+                    append -> persist(new Appended(append.number()))
+                            .thenRun(count -> committed.add(append.number()))
+                            .thenDone());
             on(Crash.class, crash -> {
                 throw new IllegalStateException("crash");
             });

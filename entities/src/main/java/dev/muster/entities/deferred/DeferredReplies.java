@@ -7,8 +7,8 @@ import dev.muster.entities.entity.EntityFeature;
 import dev.muster.entities.entity.EntityInstance;
 import dev.muster.entities.entity.EntityMailbox;
 import dev.muster.entities.entity.FeatureInput;
-import dev.muster.entities.entity.RequestAdmission;
 import dev.muster.entities.entity.RequestTurn;
+import dev.muster.entities.entity.ResumedRequest;
 import dev.muster.entities.entity.Turn;
 import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.keyed.KeyedRequestId;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeferredReplies implements EntityFeature {
     public static final Type TYPE = new Type(
-            subject -> subject instanceof BehaviorOutput.DeferReply || subject instanceof RequestAdmission.Resumed,
+            subject -> subject instanceof BehaviorOutput.DeferReply || subject instanceof ResumedRequest,
             DeferredReplies::new);
 
     private final EntityMailbox mailbox;
@@ -72,7 +72,7 @@ public final class DeferredReplies implements EntityFeature {
 
     @Override
     public void receive(Object work) {
-        RequestAdmission.Resumed resumed = (RequestAdmission.Resumed) work;
+        ResumedRequest resumed = (ResumedRequest) work;
         parked.resume(resumed.reply(), resumed.delivery());
     }
 

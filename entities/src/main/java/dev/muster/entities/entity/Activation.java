@@ -7,8 +7,8 @@ import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.behavior.StartWork;
 import dev.muster.entities.delivery.Reminders;
 import dev.muster.entities.delivery.WakeupSchedule;
-import dev.muster.entities.entity.EntityFeature.Need;
 import dev.muster.entities.entity.EntityInput.Refusal;
+import dev.muster.entities.entity.MailboxFeature.Need;
 import dev.muster.entities.foundation.memory.EntityMemory;
 import dev.muster.entities.foundation.observation.TraceContext;
 import dev.muster.entities.foundation.request.Admission;
@@ -100,7 +100,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
      *
      * @param onClosed is called when an activation's mailbox has closed
      */
-    public record Host(ShardContext shard, Consumer<Activation> onClosed) {}
+    public record Host(ShardContext shard, List<EntityFeature.Type> featureTypes, Consumer<Activation> onClosed) {}
 
     /** The message that fails the start of an instance whose node has no lease. */
     private record NoLease(EntityInstance instance) {}
@@ -112,9 +112,20 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         this.footprint = memory == null ? null : new Footprint(memory);
     }
 
+    @Override
+    QueuedInput newInput(Object message) {
+        return new InternalInput(message);
+    }
+
+    @Override
+    QueuedInput newRequest(RequestDelivery delivery) {
+        return new RequestInput(delivery);
+    }
+
     /** Exceptions from user code do not reach this method, because the behavior catches them. */
     @Override
-    void receive(EntityInput input) {
+    void receive(QueuedInput queued) {
+        EntityInput input = EntityInput.of(queued);
         HeldEffects.Source outer = HeldEffects.replaceSource(this);
         try {
             if (holdsTellsForLease()) {
@@ -149,9 +160,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         if (!holdsTellsForLease() || !(entities().hasLease() || shard().isStopped())) {
             return;
         }
-        for (EntityInput input : getOrCreateQueue().drain(true)) {
+        for (QueuedInput input : getOrCreateQueue().drain(true)) {
             if (!input.offerTo(this::tryFollowHeldTells)) {
-                dispatch(input);
+                dispatch(EntityInput.of(input));
             }
             drainQueue();
         }
@@ -248,7 +259,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 forEachQueued(
                         input -> { // The lease may be back already.
                             if (!input.offerTo(this::tryHoldForLease)) {
-                                stashOrRefuse(input);
+                                input.queueOrRefuse(this);
                             }
                         });
                 failStart(new NotOwner("its node has no lease"), RequestObstacle.NO_LEASE);
@@ -379,27 +390,25 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
 
     private boolean tryHandleNext(InputQueue queue) {
         // A dormant entity holds only reads, because any other request would have revived it.
-        EntityInput unblocked = (isActive() || isDormant()) && !queue.isAwaitingLease() ? queue.pollHeld() : null;
-        EntityInput arrived = unblocked == null ? queue.poll() : null;
+        QueuedInput unblocked = (isActive() || isDormant()) && !queue.isAwaitingLease() ? queue.pollHeld() : null;
+        QueuedInput arrived = unblocked == null ? queue.poll() : null;
         if (unblocked != null) {
             ThreadProgress.beginInput(this);
-            handleUnblocked(unblocked);
+            handleUnblocked(EntityInput.of(unblocked));
         } else if (arrived != null && startsGroup(arrived, queue)) {
-            handleAsGroup(arrived, queue);
+            handleAsGroup(EntityInput.of(arrived), queue);
         } else if (arrived != null) {
-            dispatch(arrived);
+            dispatch(EntityInput.of(arrived));
         }
         return unblocked != null || arrived != null;
     }
 
-    private boolean startsGroup(EntityInput first, InputQueue queue) {
-        EntityInput second = queue.peek();
+    private boolean startsGroup(QueuedInput first, InputQueue queue) {
         return entities().typeContext().usesGroupCommit()
                 && isActive()
                 && queue.obstacle() == null
-                && first.canShareCommit()
-                && second != null
-                && second.canShareCommit();
+                && Commit.canJoin(first)
+                && Commit.canJoin(queue.peek());
     }
 
     /** Handles stashed requests until their {@link Commit} is full, and starts it. */
@@ -413,7 +422,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
                 && queue.obstacle() == null
                 && grouping.turns().canGroupTake(queue.peek())) {
             onInputEnded(); // Only the last member's time includes the commit, so the average is that of a member.
-            dispatch(Objects.requireNonNull(queue.poll()));
+            dispatch(EntityInput.of(Objects.requireNonNull(queue.poll())));
         }
         if (instance == grouping) {
             try {
@@ -460,7 +469,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case STASH -> {
                 EntityInput input = inputOf(subject);
                 if (!(isWaitingForMemory() && entities().isMemoryFull() && input.offerTo(this::tryRefuseForMemory))) {
-                    stashOrRefuse(input);
+                    input.queueOrRefuse(this);
                 }
             }
             case REFUSE_AS_STOPPED -> inputOf(subject).refuse(this, Refusal.STOPPED, null);
@@ -539,7 +548,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             case COMPLETE_ERASURE -> completeErasure();
             case FORGET_DELIVERY_PROGRESS -> {
                 if (!hasErasureLeftMessages) {
-                    shard().forgetDeliveryState(entityId());
+                    host.featureTypes().forEach(type -> type.forget().accept(entityId()));
                 }
                 shard().unstoredReplies().onErased(entityId());
             }
@@ -699,7 +708,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     private void forEachQueued(Consumer<EntityInput> action) {
         InputQueue queue = queueIfPresent();
         if (queue != null) {
-            queue.drain(!queue.isAwaitingLease()).forEach(action);
+            queue.drain(!queue.isAwaitingLease()).forEach(input -> action.accept(EntityInput.of(input)));
         }
     }
 
@@ -728,7 +737,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     private void createInstance(@Nullable Object trigger) {
         try {
             storage = entities().openStorage(this);
-            instance = new EntityInstance(this, storage);
+            instance = new EntityInstance(this, storage, host.featureTypes());
         } catch (Throwable thrown) { // The user's constructor may throw anything.
             failStart(thrown);
             return;
@@ -751,8 +760,8 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         EntityInstance probed = requireInstance();
         probed.endRecovery(SUCCESS);
         InputQueue queue = queueIfPresent();
-        boolean wasWoken =
-                queue != null && queue.arrivedInputs().anyMatch(input -> input.kind() == Input.OwnWork.WAKEUP);
+        boolean wasWoken = queue != null
+                && queue.arrivedInputs().map(EntityInput::of).anyMatch(input -> input.kind() == Input.OwnWork.WAKEUP);
         forEachQueued(input -> {
             if (input.kind() == Input.Request.SETTLEMENT_QUERY) { // Any other request would have started the entity.
                 input.handle(probed);
@@ -787,7 +796,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         boolean keepsTimers = isBeingEvicted && entities().isRestorable() && !shard().isStopping() && timerBytes() > 0;
         requireInstance().runOnPassivate();
         if (keepsTimers) {
-            forEachFeature(EntityFeature::keepTimers);
+            forEachFeature(MailboxFeature::keepTimers);
         }
     }
 
@@ -862,8 +871,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             return;
         }
         InputQueue queue = queueIfPresent();
-        boolean isHandedBack =
-                handBackQueued() != null && (queue == null || !queue.anyMatch(EntityInput::isFromSibling));
+        boolean isHandedBack = handBackQueued() != null
+                && (queue == null
+                        || !queue.anyMatch(input -> EntityInput.of(input).isFromSibling()));
         if (isHandedBack || !conditions.hasQueuedRequests()) {
             storage.abortLongRecovery();
         }
@@ -980,7 +990,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
             return copy -> true;
         }
         // After an erasure, only this instance has the state that the check needs.
-        return copy -> copy.context().equals(context) || shard().admission().acceptsCopy(copy, current);
+        return copy -> copy.context().equals(context) || RequestAdmission.acceptsCopy(copy, current);
     }
 
     @Override
@@ -991,7 +1001,7 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     @Override
     void onMailboxClosed() {
         forEachQueued(Activation::discardIfPipeResult);
-        forEachFeature(EntityFeature::onMailboxClosed);
+        forEachFeature(MailboxFeature::onMailboxClosed);
         if (footprint != null) {
             footprint.onInstanceClosed(this);
         }

@@ -56,13 +56,17 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
         InputQueue queue = mailbox.queueIfPresent();
         return queue != null
                 && (queue.hasBlockedRequests()
-                        || queue.arrivedInputs().anyMatch(input -> Lifecycle.requiresActivation(input.kind())));
+                        || queue.arrivedInputs()
+                                .map(EntityInput::of)
+                                .anyMatch(input -> Lifecycle.requiresActivation(input.kind())));
     }
 
     @Override
     public boolean hasQueuedCommands() {
         InputQueue queue = mailbox.queueIfPresent();
-        return queue != null && queue.anyMatch(input -> Lifecycle.revives(input.exactKind(mailbox.entities())));
+        return queue != null
+                && queue.anyMatch(
+                        input -> Lifecycle.revives(EntityInput.of(input).exactKind(mailbox.entities())));
     }
 
     @Override
@@ -70,6 +74,7 @@ record ActivationConditions(EntityMailbox mailbox) implements Conditions {
         InputQueue queue = mailbox.queueIfPresent();
         return queue != null
                 && queue.arrivedInputs()
+                        .map(EntityInput::of)
                         .anyMatch(
                                 input -> input.message() instanceof FeatureInput feature && feature.isEarlierResult());
     }

@@ -6,8 +6,10 @@ import dev.muster.entities.behavior.DeliveryTracker;
 import dev.muster.entities.behavior.EntityBehavior;
 import dev.muster.entities.delivery.ReplyRetention;
 import dev.muster.entities.delivery.WakeupSchedule;
-import dev.muster.entities.entity.EntityFeature.Need;
+import dev.muster.entities.entity.MailboxFeature.Need;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
+import dev.muster.entities.foundation.request.OutboxMessageKey;
+import dev.muster.entities.foundation.request.RequestDelivery;
 import dev.muster.entities.keyed.KeyedRequestId;
 import dev.muster.entities.storage.EntityStorage;
 import dev.muster.entities.storage.EntityStorage.EncodedWrite;
@@ -104,19 +106,26 @@ final class Commit {
         return new Commit(instance, State.OPEN, instance.mailbox().platform().nanoTime());
     }
 
+    /** Returns whether an input may be handled while earlier ones wait for their commit. */
+    static boolean canJoin(@Nullable QueuedInput input) {
+        RequestDelivery request = input == null ? null : input.request();
+        return request != null && (request.isFromCaller() || request.key() instanceof OutboxMessageKey);
+    }
+
     /** Returns whether the next input may be handled before the group commits. */
-    boolean accepts(EntityInput input) {
+    boolean accepts(QueuedInput input) {
         if (state != State.OPEN
-                || !input.canShareCommit()
+                || !canJoin(input)
                 || instance.behavior().sideEffects().hasManyUnsentTells()
                 || mailbox.platform().nanoTime() - openedNanos > MAX_OPEN_NANOS) {
             return false;
         }
-        KeyedRequestId id = input.keyedId();
+        RequestDelivery request = Objects.requireNonNull(input.request());
+        KeyedRequestId id = KeyedRequestId.of(request);
         return id == null
                 || (keySources.size() < maxKeys()
                         && !keySources.contains(id.source())
-                        && !input.mustWaitForArchive(instance));
+                        && !instance.mustWaitForArchive(request));
     }
 
     /** If the outcome of the commit is lost, the retries of all members must still find their stored replies. */
@@ -278,7 +287,8 @@ final class Commit {
             return false;
         }
         if (kept == null && needsInstance()) {
-            kept = new KeptWrite(instance, versionBefore, erasure == null ? this::startWrite : erasure::retry);
+            kept = new KeptWrite(
+                    mailbox, instance.storage(), versionBefore, erasure == null ? this::startWrite : erasure::retry);
         }
         return kept != null && kept.tryRetryLater(cause);
     }

@@ -11,7 +11,7 @@ import dev.muster.entities.delivery.ArchiveLookup;
 import dev.muster.entities.delivery.DeliveryState;
 import dev.muster.entities.delivery.Outbox;
 import dev.muster.entities.delivery.StoredReply;
-import dev.muster.entities.entity.EntityFeature.Need;
+import dev.muster.entities.entity.MailboxFeature.Need;
 import dev.muster.entities.foundation.memory.HeapWalk;
 import dev.muster.entities.foundation.observation.EntityStep.Result;
 import dev.muster.entities.foundation.observation.TraceContext;
@@ -24,6 +24,7 @@ import dev.muster.entities.storage.EntityStorage;
 import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.sharding.RequestContext;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +43,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     private final EntityBehavior behavior;
     private final EntityStorage storage;
     private final TurnRunner turns;
+    private final List<EntityFeature.Type> featureTypes;
 
     /** Null until the entity has delivery state. */
     private @Nullable DeliveryTracker tracker;
@@ -54,7 +56,8 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
 
     private volatile boolean isClosed;
 
-    EntityInstance(EntityMailbox mailbox, EntityStorage storage) {
+    EntityInstance(EntityMailbox mailbox, EntityStorage storage, List<EntityFeature.Type> featureTypes) {
+        this.featureTypes = featureTypes;
         this.mailbox = mailbox;
         this.storage = storage;
         this.turns = new TurnRunner(this);
@@ -176,7 +179,25 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
 
     /** Returns the feature that accepts an output or a piece of work, and creates it if necessary. */
     public EntityFeature featureFor(Object subject) {
-        return mailbox.getOrCreateFeature(subject, this);
+        int index = 0;
+        while (!featureTypes.get(index).accepts().test(subject)) {
+            index++;
+        }
+        if (mailbox.featureAt(index) instanceof EntityFeature existing) {
+            return existing;
+        }
+        EntityFeature created = featureTypes.get(index).factory().apply(this);
+        mailbox.addFeature(index, featureTypes.size(), created);
+        return created;
+    }
+
+    /** See {@link EntityFeature#prepareWrite}. */
+    void prepareFeatures(Turn turn, DeliveryTracker prepared) {
+        for (int index = 0; index < featureTypes.size(); index++) {
+            if (mailbox.featureAt(index) instanceof EntityFeature feature) {
+                feature.prepareWrite(turn, prepared);
+            }
+        }
     }
 
     @Override
@@ -259,7 +280,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
         mailbox.shard().unreadableEntities().onRecovered(mailbox.entityId());
         mailbox.shard().unstoredReplies().onRecovered(mailbox.entityId(), storage.isErased());
         if (tracker == null && !storage.hasErasedEvents()) {
-            mailbox.shard().forgetDeliveryState(mailbox.entityId());
+            featureTypes.forEach(type -> type.forget().accept(mailbox.entityId()));
             return false;
         }
         archive = ArchivedReplies.openIfNeeded(this);
@@ -319,13 +340,13 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
     @Nullable
     Throwable runOnActivate() {
         Turn turn = recovery == null ? new Turn(this, null) : recovery;
-        mailbox.forEachFeature(EntityFeature::onActivating);
+        mailbox.forEachFeature(MailboxFeature::onActivating);
         Throwable failure = turns.runCallback(turn, behavior::activate);
         recovery = null;
         if (failure != null) {
             return failure;
         }
-        mailbox.forEachFeature(EntityFeature::onActivated);
+        mailbox.forEachFeature(MailboxFeature::onActivated);
         if (turn.outputs().stream().anyMatch(BehaviorOutput.Send.class::isInstance)) {
             mailbox.dropReplacedTells();
         }
@@ -348,7 +369,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
                     ? stored.findStoredReply(key)
                     : null;
             if (reply == null || FailureCodec.isStartMark(reply.answer())) {
-                submit(new RequestAdmission.Resumed(entry.copy(), entry));
+                submit(new ResumedRequest(entry.copy(), entry));
             }
         }
     }
@@ -401,7 +422,7 @@ public final class EntityInstance implements EntityStorage.Instance, FeatureSour
 
     void close() {
         isClosed = true;
-        mailbox.forEachFeature(EntityFeature::onStopping);
+        mailbox.forEachFeature(MailboxFeature::onStopping);
         behavior.onStopped();
         endRecovery(Result.FAILED);
         turns.close();

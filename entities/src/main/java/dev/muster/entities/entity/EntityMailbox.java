@@ -40,7 +40,7 @@ import org.slf4j.Logger;
  * <p>Thread-safe methods are documented as such. All others must be called by the thread that runs the mailbox.
  */
 public abstract class EntityMailbox extends MeteredMailbox implements EntityStorage.Client {
-    private static final EntityFeature[] NO_FEATURES = {};
+    private static final MailboxFeature[] NO_FEATURES = {};
 
     private final ShardContext shard;
     private final String id;
@@ -50,7 +50,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     private @Nullable FailedMessages failedMessages;
 
     /** Empty until the first feature is created, and then one for each of the shard's types. */
-    private EntityFeature[] features = NO_FEATURES;
+    private MailboxFeature[] features = NO_FEATURES;
 
     /** The asks that a failed group has queued again after their handlers had run. Null once a write has succeeded. */
     private @Nullable Set<RequestDelivery> handledAsks;
@@ -126,7 +126,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     final void block(RequestDelivery delivery, Blocker blocker) {
         InputQueue queue = getOrCreateQueue();
         queue.onRequestAdded();
-        queue.block(new RequestInput(delivery), blocker);
+        queue.block(newRequest(delivery), blocker);
         scheduleTick(queue);
     }
 
@@ -176,14 +176,16 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return follows;
     }
 
-    final void stashOrRefuse(EntityInput input) {
+    /** Wraps a request. Thread safe. */
+    abstract QueuedInput newRequest(RequestDelivery delivery);
+
+    /** Returns false if the queue has no room for the input. */
+    final boolean tryQueue(QueuedInput input) {
         InputQueue queue = getOrCreateQueue();
         if (input.request() != null) {
             queue.onRequestAdded();
         }
-        if (!queue.offer(input)) {
-            input.refuse(this, EntityInput.Refusal.STASH_FULL, null);
-        }
+        return queue.offer(input);
     }
 
     /**
@@ -241,7 +243,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     final void putBack(RequestDelivery delivery) {
         InputQueue queue = getOrCreateQueue();
         queue.onRequestAdded();
-        queue.putBack(new RequestInput(delivery));
+        queue.putBack(newRequest(delivery));
     }
 
     final void onWriteCommitted() {
@@ -286,7 +288,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         if (delivery.key() != null) {
             shard.recentOutcomes().onArrival(delivery);
         }
-        return enqueueAndSchedule(new RequestInput(delivery));
+        return enqueueAndSchedule(newRequest(delivery));
     }
 
     /**
@@ -310,10 +312,10 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
                 && (timerBytes() == 0 || shard.isStopping() || shard.isStopped());
     }
 
-    /** See {@link EntityFeature#timerBytes}. */
+    /** See {@link MailboxFeature#timerBytes}. */
     final long timerBytes() {
         long bytes = 0;
-        for (EntityFeature feature : features) {
+        for (MailboxFeature feature : features) {
             bytes += feature == null ? 0 : feature.timerBytes();
         }
         return bytes;
@@ -353,8 +355,8 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     }
 
     /** Returns whether any feature has a need. */
-    public final boolean needs(EntityFeature.Need need) {
-        for (EntityFeature feature : features) {
+    public final boolean needs(MailboxFeature.Need need) {
+        for (MailboxFeature feature : features) {
             if (feature != null && feature.needs(need)) { // Another thread may see an array that is being filled.
                 return true;
             }
@@ -363,8 +365,8 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     }
 
     /** Returns the feature of a class, or null if it has not been created. */
-    public final <F extends EntityFeature> @Nullable F findFeature(Class<F> type) {
-        for (EntityFeature feature : features) {
+    public final <F extends MailboxFeature> @Nullable F findFeature(Class<F> type) {
+        for (MailboxFeature feature : features) {
             if (type.isInstance(feature)) {
                 return type.cast(feature);
             }
@@ -373,8 +375,8 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     }
 
     /** Removes a feature that has nothing left to do. */
-    public final void removeFeature(EntityFeature feature) {
-        features[Arrays.asList(features).indexOf(feature)] = EntityFeature.NONE;
+    public final void removeFeature(MailboxFeature feature) {
+        features[Arrays.asList(features).indexOf(feature)] = MailboxFeature.NONE;
     }
 
     final @Nullable ParkedRequest findParked(KeyedRequestId id) {
@@ -385,31 +387,28 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
         return found;
     }
 
-    final EntityFeature getOrCreateFeature(Object subject, EntityInstance instance) {
-        List<EntityFeature.Type> types = shard.featureTypes();
-        int index = 0;
-        while (!types.get(index).accepts().test(subject)) {
-            index++;
-        }
-        if (features.length == 0) {
-            features = Collections.nCopies(types.size(), EntityFeature.NONE).toArray(new EntityFeature[0]);
-        }
-        if (features[index] == EntityFeature.NONE) {
-            features[index] = types.get(index).factory().apply(instance);
-        }
-        return features[index];
+    /** Returns the feature of the type with this index, or {@link MailboxFeature#NONE}. */
+    final MailboxFeature featureAt(int index) {
+        return features.length == 0 ? MailboxFeature.NONE : features[index];
     }
 
-    final void forEachFeature(Consumer<EntityFeature> action) {
-        for (EntityFeature feature : features) {
+    final void addFeature(int index, int typeCount, MailboxFeature feature) {
+        if (features.length == 0) {
+            features = Collections.nCopies(typeCount, MailboxFeature.NONE).toArray(new MailboxFeature[0]);
+        }
+        features[index] = feature;
+    }
+
+    final void forEachFeature(Consumer<MailboxFeature> action) {
+        for (MailboxFeature feature : features) {
             action.accept(feature);
         }
     }
 
-    /** See {@link EntityFeature#abandonWork}. */
+    /** See {@link MailboxFeature#abandonWork}. */
     final boolean abandonWork() {
         boolean isPending = false;
-        for (EntityFeature feature : features) {
+        for (MailboxFeature feature : features) {
             isPending |= feature.abandonWork();
         }
         return isPending;
@@ -418,7 +417,7 @@ public abstract class EntityMailbox extends MeteredMailbox implements EntityStor
     final void closeFeatures() {
         for (int index = 0; index < features.length; index++) {
             if (!features[index].close()) {
-                features[index] = EntityFeature.NONE;
+                features[index] = MailboxFeature.NONE;
             }
         }
     }

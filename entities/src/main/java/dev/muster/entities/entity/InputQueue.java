@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread safe, except where noted.
  */
-final class InputQueue extends RequestQueue<EntityInput> {
+final class InputQueue extends RequestQueue<QueuedInput> {
     /** Leaves room for a few queries under any budget, which may pass the held requests. */
     private static final int MIN_HELD_ASK_BYTES = 4 << 10;
 
@@ -61,7 +61,7 @@ final class InputQueue extends RequestQueue<EntityInput> {
     }
 
     /** Returns whether an input that the entity has to start for meets the condition. */
-    boolean anyMatch(Predicate<EntityInput> condition) {
+    boolean anyMatch(Predicate<QueuedInput> condition) {
         return (hasBlockedRequests() && heldInputs().anyMatch(condition))
                 || arrivedInputs().anyMatch(condition);
     }

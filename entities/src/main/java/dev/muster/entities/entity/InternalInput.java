@@ -5,7 +5,7 @@ import dev.muster.entities.lifecycle.Input;
 import org.jspecify.annotations.Nullable;
 
 /** A message that has not been routed to the entity: a command, a result of the store or a {@link FeatureInput}. */
-final class InternalInput extends Mailbox.MessageNode {
+final class InternalInput extends EntityInput {
     private final Object message;
 
     InternalInput(Object message) {

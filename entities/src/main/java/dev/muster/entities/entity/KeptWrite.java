@@ -23,9 +23,9 @@ final class KeptWrite {
     private boolean isGivenUp;
     private boolean isAwaitingRetry;
 
-    KeptWrite(EntityInstance instance, long versionBefore, Runnable write) {
-        this.mailbox = instance.mailbox();
-        this.storage = instance.storage();
+    KeptWrite(EntityMailbox mailbox, EntityStorage storage, long versionBefore, Runnable write) {
+        this.mailbox = mailbox;
+        this.storage = storage;
         this.versionBefore = versionBefore;
         this.write = write;
     }

@@ -2,7 +2,6 @@ package dev.muster.entities.entity;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * the message is enqueued and the consumer keeps running.
  */
 class Mailbox {
-    private static final MessageNode IDLE = new InternalInput("idle");
-    private static final MessageNode CLOSED = new InternalInput("closed");
+    private static final QueuedInput IDLE = QueuedInput.newMarker();
+    private static final QueuedInput CLOSED = QueuedInput.newMarker();
     private static final VarHandle HEAD = findHeadHandle();
 
-    private volatile @Nullable MessageNode head = IDLE;
+    private volatile @Nullable QueuedInput head = IDLE;
 
     enum EnqueueResult {
         /** The message was enqueued in an idle mailbox, so the caller must schedule the consumer. */
@@ -36,71 +35,16 @@ class Mailbox {
         CLOSED
     }
 
-    /** A list node. After {@link #drain}, {@code next} points to the message that arrived after this one. */
-    abstract static class MessageNode implements EntityInput {
-        private @Nullable MessageNode next;
-
-        /** The requests in this node and the earlier ones of its stack, and their estimated size. */
-        private int stackedRequests;
-
-        private long stackedBytes;
-
-        /** Returns the next message and unlinks it, so that a stashed node keeps no others in memory. */
-        final @Nullable MessageNode takeNext() {
-            MessageNode taken = next;
-            next = null;
-            return taken;
-        }
-
-        /** Joins two drained lists. */
-        static @Nullable MessageNode concat(@Nullable MessageNode first, @Nullable MessageNode second) {
-            if (first == null || second == null) {
-                return first == null ? second : first;
-            }
-            MessageNode last = first;
-            while (last.next != null) {
-                last = last.next;
-            }
-            last.next = second;
-            return first;
-        }
-
-        /** Returns a drained list without the messages that {@code tryRemove} takes. */
-        static @Nullable MessageNode removeIf(@Nullable MessageNode list, Predicate<EntityInput> tryRemove) {
-            MessageNode beforeFirst = new InternalInput("start");
-            beforeFirst.next = list;
-            MessageNode kept = beforeFirst;
-            while (kept.next != null) {
-                if (tryRemove.test(kept.next)) {
-                    kept.next = kept.next.next;
-                } else {
-                    kept = kept.next;
-                }
-            }
-            return beforeFirst.next;
-        }
-
-        final int stackedRequests() {
-            return stackedRequests;
-        }
-
-        final long stackedBytes() {
-            return stackedBytes;
-        }
-    }
-
     /** Adds a node that has never been enqueued. Thread safe. */
-    final EnqueueResult enqueue(MessageNode node) {
+    final EnqueueResult enqueue(QueuedInput node) {
         int bytes = node.estimatedBytes();
         while (true) {
-            MessageNode previous = head;
+            QueuedInput previous = head;
             if (previous == CLOSED) {
                 return EnqueueResult.CLOSED;
             }
-            node.next = previous == IDLE ? null : previous;
-            long bytesBefore = previous == null ? 0 : previous.stackedBytes;
-            node.stackedRequests = (previous == null ? 0 : previous.stackedRequests) + Integer.signum(bytes);
-            node.stackedBytes = bytesBefore + bytes;
+            node.stackOn(previous == IDLE ? null : previous, bytes);
+            long bytesBefore = previous == null ? 0 : previous.stackedBytes();
             if (HEAD.compareAndSet(this, previous, node)) {
                 onStackGrown(bytesBefore, bytesBefore + bytes);
                 return previous == IDLE ? EnqueueResult.NEEDS_SCHEDULING : EnqueueResult.ALREADY_SCHEDULED;
@@ -125,7 +69,7 @@ class Mailbox {
     }
 
     /** Returns the top of the stack, which has the totals of all messages in it. Thread safe; may be stale. */
-    final @Nullable MessageNode peek() {
+    final @Nullable QueuedInput peek() {
         return head;
     }
 
@@ -133,19 +77,12 @@ class Mailbox {
      * Removes all messages and returns them as a list, oldest first, or returns null if there are none. Only the
      * running consumer may call this.
      */
-    final @Nullable MessageNode drain() {
-        MessageNode latest = head == null ? null : (MessageNode) HEAD.getAndSet(this, null);
+    final @Nullable QueuedInput drain() {
+        QueuedInput latest = head == null ? null : (QueuedInput) HEAD.getAndSet(this, null);
         if (latest != null) {
-            onStackTaken(latest.stackedRequests, latest.stackedBytes);
+            onStackTaken(latest.stackedRequests(), latest.stackedBytes());
         }
-        MessageNode first = null;
-        while (latest != null) {
-            MessageNode earlier = latest.next;
-            latest.next = first;
-            first = latest;
-            latest = earlier;
-        }
-        return first;
+        return QueuedInput.reverse(latest);
     }
 
     /**
@@ -163,7 +100,7 @@ class Mailbox {
 
     private static VarHandle findHeadHandle() {
         try {
-            return MethodHandles.lookup().findVarHandle(Mailbox.class, "head", MessageNode.class);
+            return MethodHandles.lookup().findVarHandle(Mailbox.class, "head", QueuedInput.class);
         } catch (ReflectiveOperationException impossible) {
             throw new LinkageError("Failed to look up the field Mailbox.head", impossible);
         }

@@ -19,14 +19,17 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     private final Executor executor;
 
     /** The drained messages that follow those of the current run, if there is one. */
-    private @Nullable MessageNode remaining;
+    private @Nullable QueuedInput remaining;
 
     MailboxRunner(Executor executor) {
         this.executor = executor;
     }
 
     /** Handles one message. Must not throw, or the mailbox would never be scheduled again. */
-    abstract void receive(EntityInput input);
+    abstract void receive(QueuedInput input);
+
+    /** Wraps a message that is not a request. Thread safe. */
+    abstract QueuedInput newInput(Object message);
 
     /** Returns whether the runner has no state to keep, so that its mailbox may close once it is empty. */
     abstract boolean canCloseWhenEmpty();
@@ -40,10 +43,10 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
 
     /** Enqueues a message that is not a request. Returns false if the mailbox is closed. Thread safe. */
     public final boolean tell(Object message) {
-        return enqueueAndSchedule(new InternalInput(message));
+        return enqueueAndSchedule(newInput(message));
     }
 
-    final boolean enqueueAndSchedule(MessageNode node) {
+    final boolean enqueueAndSchedule(QueuedInput node) {
         EnqueueResult result = enqueue(node);
         if (result == EnqueueResult.NEEDS_SCHEDULING) {
             executor.execute(this);
@@ -67,20 +70,20 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     }
 
     private void processMessages() {
-        MessageNode next = takeMessages();
+        QueuedInput next = takeMessages();
         for (int handled = 0; next != null && handled < MAX_MESSAGES_PER_RUN; handled++) {
-            MessageNode later = next.takeNext();
+            QueuedInput later = next.takeNext();
             receive(next);
             next = later == null ? takeMessages() : later;
         }
-        remaining = MessageNode.concat(next, remaining);
+        remaining = QueuedInput.concat(next, remaining);
         if (next != null || !(canCloseWhenEmpty() ? tryCloseAndNotify() : trySetIdle())) {
             executor.execute(this);
         }
     }
 
-    private @Nullable MessageNode takeMessages() {
-        MessageNode taken = remaining;
+    private @Nullable QueuedInput takeMessages() {
+        QueuedInput taken = remaining;
         if (taken == null) {
             return drain();
         }
@@ -89,8 +92,8 @@ abstract class MailboxRunner extends Mailbox implements Runnable, Evictable, Ent
     }
 
     /** Removes matching messages that follow those of the current run. Only {@link #receive} may call this. */
-    final void removeArrivals(Predicate<EntityInput> tryRemove) {
-        remaining = MessageNode.removeIf(MessageNode.concat(remaining, drain()), tryRemove);
+    final void removeArrivals(Predicate<QueuedInput> tryRemove) {
+        remaining = QueuedInput.removeIf(QueuedInput.concat(remaining, drain()), tryRemove);
     }
 
     private boolean tryCloseAndNotify() {

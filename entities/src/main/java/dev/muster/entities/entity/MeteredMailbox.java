@@ -102,7 +102,7 @@ public abstract class MeteredMailbox extends MailboxRunner {
     }
 
     private Admission admitBehindOthers(RequestDelivery delivery) {
-        MessageNode top = peek();
+        QueuedInput top = peek();
         int waitingRequests = takenRequests + (top == null ? 0 : top.stackedRequests());
         long heldBytes = takenBytes + writeBytes + (top == null ? 0 : top.stackedBytes());
         InputQueue waiting = queue;
@@ -154,7 +154,7 @@ public abstract class MeteredMailbox extends MailboxRunner {
         if (waiting.hasBlockedTells() && !isBelowLargestShare()) {
             return false; // The tells that have arrived will be held too.
         }
-        MessageNode top = peek();
+        QueuedInput top = peek();
         return waitingRequests() < entities.maxQueuedRequests()
                 && charge.hasRoomFor(tell.estimatedBytes() + takenBytes + (top == null ? 0 : top.stackedBytes()));
     }
@@ -197,7 +197,7 @@ public abstract class MeteredMailbox extends MailboxRunner {
     }
 
     private long heldBytes() {
-        MessageNode top = peek();
+        QueuedInput top = peek();
         InputQueue waiting = queue;
         return takenBytes
                 + (top == null ? 0 : top.stackedBytes())
@@ -206,7 +206,7 @@ public abstract class MeteredMailbox extends MailboxRunner {
 
     /** Thread safe; the result may be stale. */
     public final int waitingRequests() {
-        MessageNode top = peek();
+        QueuedInput top = peek();
         InputQueue waiting = queue;
         return takenRequests
                 + (top == null ? 0 : top.stackedRequests())

@@ -21,7 +21,6 @@ import dev.muster.entities.queue.Blocker;
 import dev.muster.entityapi.codec.EncodedValue;
 import dev.muster.entityapi.codec.ReleaseMismatchException;
 import dev.muster.entityapi.codec.WireNames;
-import dev.muster.entityapi.protocol.ShardingStats;
 import dev.muster.membership.log.OneLineLogger;
 import dev.muster.membership.threads.ApplicationFailures;
 import dev.muster.sharding.UnserializableMessage;
@@ -31,35 +30,22 @@ import org.slf4j.Logger;
 
 /**
  * Decides whether a request reaches an entity's handler. Checks the node lease, decodes the request, runs the
- * entity's own check, and answers copies by the rules of {@link KeyedRequests}. There is one for each shard; thread safe.
+ * entity's own check, and answers copies by the rules of {@link KeyedRequests}.
  */
 public final class RequestAdmission {
     private static final Logger LOG = OneLineLogger.of(EntityInstance.class);
 
-    private final EntityTypeContext typeContext;
-    private final ShardingStats counters;
-    private final RequestRejector rejector;
-    private final KeyedRequests keyedRequests;
-
     /** A poll for live updates, whose query is decoded unless it is {@link WatchKey#NO_QUERY}. */
     public record Poll(RequestDelivery delivery, WatchKey key, Object query) {}
 
-    /** A copy of a request whose reply an earlier instance has given, but not stored. */
-    public record Resumed(RequestDelivery delivery, UnstoredReplies.Entry reply) {}
-
-    RequestAdmission(LocalEntities entities) {
-        this.typeContext = entities.typeContext();
-        this.counters = entities.counters();
-        this.rejector = entities.rejector();
-        this.keyedRequests = new KeyedRequests(typeContext.protocol());
-    }
+    private RequestAdmission() {}
 
     /**
      * Answers a request, or starts its turn.
      *
      * @throws EntityFailure if the entity has to restart
      */
-    void handle(RequestDelivery delivery, EntityInstance instance) {
+    static void handle(RequestDelivery delivery, EntityInstance instance) {
         if (!instance.mailbox().hasLease()) {
             if (!tryDeferBehindGroup(delivery, instance)) {
                 instance.mailbox().holdOrRefuse(delivery);
@@ -91,7 +77,7 @@ public final class RequestAdmission {
         String overloadReason = instance.behavior().overloadReason();
         boolean mayWait = delivery.isTell() && instance.behavior().environment().waitsForOutbox();
         if (overloadReason != null && delivery.key() == null && !mayWait) {
-            rejectOverloaded(delivery, overloadReason);
+            rejectOverloaded(delivery, overloadReason, instance);
             return;
         }
         Object request = delivery.request() instanceof EncodedValue encoded
@@ -118,9 +104,9 @@ public final class RequestAdmission {
     }
 
     /** The entity has accepted this work earlier, so neither its check nor its limit of pipes applies. */
-    private void handlePipeResult(RequestDelivery delivery, EntityInstance instance) {
+    private static void handlePipeResult(RequestDelivery delivery, EntityInstance instance) {
         if (instance.isObsolete(Objects.requireNonNull(delivery.pipeResult()))) {
-            counters.undeliveredRequests.increment();
+            instance.mailbox().entities().counters().undeliveredRequests.increment();
             return;
         }
         Object request = delivery.request() instanceof EncodedValue encoded
@@ -131,7 +117,7 @@ public final class RequestAdmission {
         }
     }
 
-    private void runUnlessBlocked(RequestDelivery delivery, Object request, EntityInstance instance) {
+    private static void runUnlessBlocked(RequestDelivery delivery, Object request, EntityInstance instance) {
         EntityMailbox mailbox = instance.mailbox();
         BackPressure backPressure = mailbox.entities().backPressure();
         InputQueue queue = mailbox.queueIfPresent();
@@ -176,19 +162,19 @@ public final class RequestAdmission {
         return isCollecting;
     }
 
-    private RequestTurn newTurn(RequestDelivery delivery, Object request, EntityInstance instance) {
+    private static RequestTurn newTurn(RequestDelivery delivery, Object request, EntityInstance instance) {
         Class<?> requestType = delivery.request() instanceof EncodedValue encoded
-                ? typeContext.protocol().requestClass(encoded)
+                ? instance.typeContext().protocol().requestClass(encoded)
                 : request.getClass();
         return new RequestTurn(instance, delivery, requestType);
     }
 
     /** Runs the entity's own check, and answers a request that does not pass it. */
-    private boolean passesCheck(RequestDelivery delivery, Object request, EntityInstance instance) {
+    private static boolean passesCheck(RequestDelivery delivery, Object request, EntityInstance instance) {
         BehaviorOutput refusal = instance.checkRequest(request, delivery.context());
         if (refusal instanceof BehaviorOutput.Fail fail) {
             ApplicationFailures.report(delivery.label(), fail.cause());
-            counters.failures.increment();
+            instance.mailbox().entities().counters().failures.increment();
             instance.mailbox()
                     .logFailure(
                             LOG,
@@ -245,10 +231,10 @@ public final class RequestAdmission {
      * Returns whether a message comes again only because it has no reply yet, or is from the parent that has started
      * this process. Its sender would take a refusal to mean that nothing has happened.
      */
-    private boolean followsAcceptedRequest(RequestDelivery delivery, EntityInstance instance) {
+    private static boolean followsAcceptedRequest(RequestDelivery delivery, EntityInstance instance) {
         return delivery.key() instanceof OutboxMessageKey key
                 && (instance.getOrCreateTracker().isDeferredMessage(key)
-                        || (typeContext.protocol().process() != null
+                        || (instance.typeContext().protocol().process() != null
                                 && instance.behavior().state() instanceof ProcessState process
                                 && process.isChildOf(
                                         key.origin().sender().type(),
@@ -256,10 +242,10 @@ public final class RequestAdmission {
     }
 
     /** Returns whether an instance that has handled a request would let a copy with another context see the outcome. */
-    boolean acceptsCopy(RequestDelivery copy, EntityInstance instance) {
+    static boolean acceptsCopy(RequestDelivery copy, EntityInstance instance) {
         try {
             Object request = copy.request() instanceof EncodedValue encoded
-                    ? typeContext.protocol().decodeRequest(encoded)
+                    ? instance.typeContext().protocol().decodeRequest(encoded)
                     : copy.request();
             return instance.checkRequest(request, copy.context()) == null;
         } catch (Throwable undecodable) { // A request's constructor and an upcast are user code.
@@ -267,13 +253,13 @@ public final class RequestAdmission {
         }
     }
 
-    private boolean admitKeyed(
+    private static boolean admitKeyed(
             RequestDelivery delivery, Object request, EntityInstance instance, @Nullable String overloadReason) {
         if (tryTakeCopy(delivery, request, instance)) {
             return false;
         }
         if (overloadReason != null) { // A copy adds no work, so only a new keyed request is refused.
-            rejectOverloaded(delivery, overloadReason);
+            rejectOverloaded(delivery, overloadReason, instance);
             return false;
         }
         return !(delivery.key() instanceof OutboxMessageKey key)
@@ -281,20 +267,23 @@ public final class RequestAdmission {
     }
 
     /** Carries out the verdict on a keyed request. Returns false, and has done nothing, if its handler has to run. */
-    boolean tryTakeCopy(RequestDelivery delivery, Object request, EntityInstance instance) {
+    static boolean tryTakeCopy(RequestDelivery delivery, Object request, EntityInstance instance) {
         KeyedRequestId id = Objects.requireNonNull(KeyedRequestId.of(delivery));
         ParkedRequest parked = instance.mailbox().findParked(id);
         UnstoredReplies unstored = instance.mailbox().shard().unstoredReplies();
-        KeyedRequests.Verdict verdict = keyedRequests.decide(
-                delivery,
-                request,
-                new KeyedRequests.Records(
-                        parked == null ? null : parked.original(),
-                        instance.getOrCreateTracker().state(),
-                        instance.findInArchive(delivery),
-                        unstored.find(id)),
-                instance.behavior().handlers(),
-                instance.mailbox().platform().latestMillis());
+        KeyedRequests.Verdict verdict = instance.mailbox()
+                .shard()
+                .keyedRequests()
+                .decide(
+                        delivery,
+                        request,
+                        new KeyedRequests.Records(
+                                parked == null ? null : parked.original(),
+                                instance.getOrCreateTracker().state(),
+                                instance.findInArchive(delivery),
+                                unstored.find(id)),
+                        instance.behavior().handlers(),
+                        instance.mailbox().platform().latestMillis());
         if (verdict instanceof KeyedRequests.Answer answer) {
             delivery.replyTo().replyEncoded(answer.reply());
             if (answer.reused() != null
@@ -313,62 +302,64 @@ public final class RequestAdmission {
             if (reply == null) { // It has just expired.
                 return tryTakeCopy(delivery, request, instance);
             }
-            instance.submit(new Resumed(delivery, reply));
+            instance.submit(new ResumedRequest(delivery, reply));
         }
         return verdict != KeyedRequests.Action.RUN_HANDLER;
     }
 
-    private void rejectOverloaded(RequestDelivery delivery, String reason) {
-        counters.overloads.increment();
+    private static void rejectOverloaded(RequestDelivery delivery, String reason, EntityInstance instance) {
+        instance.mailbox().entities().counters().overloads.increment();
         if (delivery.replyTo().isOneWay()) {
-            rejector.logDroppedTell(reason);
+            instance.mailbox().entities().rejector().logDroppedTell(reason);
         }
         delivery.replyTo().fail(ReplyStatus.OVERLOADED, reason);
     }
 
-    private @Nullable Object decodeOrReject(RequestDelivery delivery, EncodedValue encoded, EntityInstance instance) {
+    private static @Nullable Object decodeOrReject(
+            RequestDelivery delivery, EncodedValue encoded, EntityInstance instance) {
         try {
-            return typeContext.protocol().decodeRequest(encoded);
+            return instance.typeContext().protocol().decodeRequest(encoded);
         } catch (ReleaseMismatchException unknown) {
             awaitRelease(delivery, unknown, instance);
         } catch (UnserializableMessage malformed) {
             // The request passed the validation of another release, which may be able to handle it.
-            if (typeContext.rollout().isInProgress()) {
+            if (instance.typeContext().rollout().isInProgress()) {
                 awaitRelease(
                         delivery,
                         new ReleaseMismatchException(RequestRejector.describeFailure(malformed), malformed),
                         instance);
             } else {
-                rejectUndecodable(delivery, RequestRejector.describeFailure(malformed));
+                rejectUndecodable(instance, delivery, RequestRejector.describeFailure(malformed));
             }
         } catch (Throwable thrown) { // A request's constructor and an upcast are user code.
             rejectUndecodable(
+                    instance,
                     delivery,
                     delivery.label() + " failed to decode the request: " + RequestRejector.describeFailure(thrown));
         }
         return null;
     }
 
-    private boolean tryPostponeForNewerField(RequestDelivery delivery, EntityInstance instance) {
+    private static boolean tryPostponeForNewerField(RequestDelivery delivery, EntityInstance instance) {
         try {
-            typeContext
+            instance.typeContext()
                     .rollout()
                     .unreadValues()
-                    .requireKnownFields(typeContext.protocol(), delivery.entityId(), delivery.request());
+                    .requireKnownFields(instance.typeContext().protocol(), delivery.entityId(), delivery.request());
             return false;
         } catch (ReleaseMismatchException unknown) {
             awaitRelease(delivery, unknown, instance);
             return true;
         } catch (UnserializableMessage unencodable) {
-            rejectUndecodable(delivery, RequestRejector.describeFailure(unencodable));
+            rejectUndecodable(instance, delivery, RequestRejector.describeFailure(unencodable));
             return true;
         }
     }
 
-    private void rejectUndecodable(RequestDelivery delivery, String text) {
-        counters.unserializableMessages.increment();
+    private static void rejectUndecodable(EntityInstance instance, RequestDelivery delivery, String text) {
+        instance.mailbox().entities().counters().unserializableMessages.increment();
         if (delivery.isTell()) {
-            rejector.dropTell(delivery.label() + " cannot decode it");
+            instance.mailbox().entities().rejector().dropTell(delivery.label() + " cannot decode it");
         }
         delivery.replyTo().fail(ReplyStatus.UNSERIALIZABLE, text);
     }
@@ -377,7 +368,7 @@ public final class RequestAdmission {
      * Returns whether a new message from another entity's outbox may be handled now. If not, the sender gets a failure
      * and retries.
      */
-    private boolean admitOutboxMessage(RequestDelivery delivery, OutboxMessageKey key, EntityMailbox mailbox) {
+    private static boolean admitOutboxMessage(RequestDelivery delivery, OutboxMessageKey key, EntityMailbox mailbox) {
 
         FailedMessages failed = mailbox.failedMessagesIfPresent();
         if (failed != null && !failed.admit(key, mailbox.platform().nanoTime())) {

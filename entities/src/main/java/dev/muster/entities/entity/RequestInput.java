@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** An ask, a tell, a poll, a message from another entity's outbox, or a query about such a message. */
-final class RequestInput extends Mailbox.MessageNode {
+final class RequestInput extends EntityInput {
     private final RequestDelivery delivery;
 
     RequestInput(RequestDelivery delivery) {
@@ -43,11 +43,6 @@ final class RequestInput extends Mailbox.MessageNode {
                 || (delivery.key() == null
                         && (delivery.isQuery() || delivery.isPipeResult() || entities.isQuery(delivery.request())));
         return isRead ? Input.Request.READ : kind();
-    }
-
-    @Override
-    public int estimatedBytes() {
-        return delivery.estimatedBytes();
     }
 
     @Override
@@ -95,7 +90,7 @@ final class RequestInput extends Mailbox.MessageNode {
             return DormantResult.HANDLE;
         } else if (!mailbox.hasLease()) {
             mailbox.holdOrRefuse(delivery);
-        } else if (!mailbox.shard().admission().tryTakeCopy(delivery, delivery.request(), instance)) {
+        } else if (!RequestAdmission.tryTakeCopy(delivery, delivery.request(), instance)) {
             mailbox.putBack(delivery);
             return DormantResult.REVIVE;
         }
@@ -112,25 +107,10 @@ final class RequestInput extends Mailbox.MessageNode {
     }
 
     @Override
-    public boolean canShareCommit() {
-        return delivery.isFromCaller() || delivery.key() instanceof OutboxMessageKey;
-    }
-
-    @Override
-    public boolean mustWaitForArchive(EntityInstance instance) {
-        return instance.mustWaitForArchive(delivery);
-    }
-
-    @Override
-    public @Nullable KeyedRequestId keyedId() {
-        return KeyedRequestId.of(delivery);
-    }
-
-    @Override
     public boolean tryStart(EntityMailbox mailbox) {
         if (delivery.key() instanceof WatchKey
                 || (delivery.key() instanceof IdempotencyKey
-                        && mailbox.findParked(Objects.requireNonNull(keyedId())) != null)) {
+                        && mailbox.findParked(Objects.requireNonNull(KeyedRequestId.of(delivery))) != null)) {
             return true;
         }
         InputQueue queue = mailbox.queueIfPresent();
@@ -145,7 +125,7 @@ final class RequestInput extends Mailbox.MessageNode {
 
     @Override
     public void handle(EntityInstance instance) {
-        instance.mailbox().shard().admission().handle(delivery, instance);
+        RequestAdmission.handle(delivery, instance);
     }
 
     @Override
@@ -156,7 +136,7 @@ final class RequestInput extends Mailbox.MessageNode {
             return;
         }
         switch (refusal) {
-            case STASH_FULL ->
+            case QUEUE_FULL ->
                 rejector.rejectOverloaded(delivery, mailbox.getOrCreateQueue().arrivedRequests());
             case STOPPED -> rejector.rejectStopped(delivery);
             case STORE_FAILED -> rejector.rejectBehindFailedWrite(delivery, Objects.requireNonNull(cause));
@@ -209,7 +189,7 @@ final class RequestInput extends Mailbox.MessageNode {
 
     /** A tell from {@code onActivate} does not exempt later restarts from the backoff, because each may send another. */
     void awaitRestart(EntityMailbox mailbox) {
-        mailbox.stashOrRefuse(this);
+        queueOrRefuse(mailbox);
         if (!(delivery.replyTo() instanceof ActivationTell)) {
             mailbox.getOrCreateQueue().markBackedOff();
         }

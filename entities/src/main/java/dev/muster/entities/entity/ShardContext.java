@@ -7,7 +7,6 @@ import dev.muster.entities.keyed.RecentOutcomes;
 import dev.muster.entities.keyed.UnstoredReplies;
 import dev.muster.entities.lifecycle.HandOffDeadlines;
 import dev.muster.sharding.Remember;
-import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.ActorRef;
@@ -21,8 +20,7 @@ public final class ShardContext {
     private final HandOffDeadlines deadlines;
     private final LocalEntities entities;
     private final ActorRef ownerActor;
-    private final List<EntityFeature.Type> featureTypes;
-    private final RequestAdmission admission;
+    private final KeyedRequests keyedRequests;
     private final RecentOutcomes recentOutcomes;
     private final UnstoredReplies unstoredReplies;
     private final UnreadableEntities unreadableEntities;
@@ -36,18 +34,13 @@ public final class ShardContext {
     private volatile @Nullable Predicate<RequestDelivery> handBack;
     private volatile SiblingWaits siblingWaits = SiblingWaits.NONE;
 
-    public ShardContext(
-            LocalEntities entities,
-            HandOffDeadlines deadlines,
-            ActorRef ownerActor,
-            List<EntityFeature.Type> featureTypes) {
+    public ShardContext(LocalEntities entities, HandOffDeadlines deadlines, ActorRef ownerActor) {
         this.deadlines = deadlines;
         this.entities = entities;
         this.ownerActor = ownerActor;
-        this.featureTypes = featureTypes;
-        this.admission = new RequestAdmission(entities);
-        this.recentOutcomes =
-                new RecentOutcomes(new KeyedRequests(entities.typeContext().protocol()), entities::scheduleOnce);
+
+        this.keyedRequests = new KeyedRequests(entities.typeContext().protocol());
+        this.recentOutcomes = new RecentOutcomes(keyedRequests, entities::scheduleOnce);
         this.unstoredReplies = new UnstoredReplies(entities::scheduleOnce);
 
         this.unreadableEntities = new UnreadableEntities(entities.typeContext());
@@ -66,17 +59,8 @@ public final class ShardContext {
         return deadlines.backgroundWork().toNanos();
     }
 
-    RequestAdmission admission() {
-        return admission;
-    }
-
-    List<EntityFeature.Type> featureTypes() {
-        return featureTypes;
-    }
-
-    /** Is called for an entity that was erased, or that has recovered without delivery state. */
-    void forgetDeliveryState(String entityId) {
-        featureTypes.forEach(type -> type.forget().accept(entityId));
+    KeyedRequests keyedRequests() {
+        return keyedRequests;
     }
 
     public RecentOutcomes recentOutcomes() {

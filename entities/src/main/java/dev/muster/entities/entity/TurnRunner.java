@@ -155,7 +155,7 @@ final class TurnRunner {
         if (failure != null) {
             throw failure;
         }
-        mailbox.forEachFeature(EntityFeature::onChanged);
+        mailbox.forEachFeature(MailboxFeature::onChanged);
     }
 
     private void performOutputs(Turn turn) {
@@ -278,7 +278,7 @@ final class TurnRunner {
         commit = Commit.openGroup(instance);
     }
 
-    boolean canGroupTake(@Nullable EntityInput input) {
+    boolean canGroupTake(@Nullable QueuedInput input) {
         return commit != null && input != null && commit.accepts(input);
     }
 
@@ -333,7 +333,7 @@ final class TurnRunner {
             try {
                 notifyOrThrow();
             } finally {
-                mailbox.forEachFeature(EntityFeature::onErased);
+                mailbox.forEachFeature(MailboxFeature::onErased);
             }
             return;
         }

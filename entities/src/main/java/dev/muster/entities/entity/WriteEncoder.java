@@ -78,7 +78,7 @@ final class WriteEncoder {
         if (tracker.overfillsOutbox() && handledType != null) {
             instance.mailbox().entities().backPressure().onOutboxOverfilled(handledType);
         }
-        instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
+        instance.prepareFeatures(turn, tracker);
         return tracker.pendingChanges();
     }
 
@@ -93,7 +93,7 @@ final class WriteEncoder {
                 instance.behavior(), instance.typeContext().environment().now(), TraceContext.NONE, () -> {});
         if (turn.effect() instanceof BehaviorOutput.Erase) {
             tracker.answerDeferredMessages(instance.behavior());
-            instance.mailbox().forEachFeature(feature -> feature.prepareWrite(turn, tracker));
+            instance.prepareFeatures(turn, tracker);
         }
     }
 

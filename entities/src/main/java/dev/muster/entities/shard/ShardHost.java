@@ -5,6 +5,7 @@ import dev.muster.entities.entity.Activation;
 import dev.muster.entities.entity.LocalEntities;
 import dev.muster.entities.entity.MeteredMailbox;
 import dev.muster.entities.entity.ShardContext;
+import dev.muster.entities.entity.SiblingWaitFinder;
 import dev.muster.entities.entity.SiblingWaits;
 import dev.muster.entities.foundation.memory.MemoryBudget;
 import dev.muster.entities.foundation.memory.MemoryUse;
@@ -69,10 +70,9 @@ public final class ShardHost {
     public ShardHost(LocalEntities entities, HandOffDeadlines deadlines, long epoch, ActorRef ownerActor) {
         this.entities = entities;
         this.deliveryProgress = new DeliveryProgress(entities.counters().unansweredMessages);
-        this.shard = new ShardContext(
-                entities,
-                deadlines,
-                ownerActor,
+        this.shard = new ShardContext(entities, deadlines, ownerActor);
+        this.activationHost = new Activation.Host(
+                shard,
                 List.of(
                         MessageRelay.type(deliveryProgress),
                         DeferredReplies.TYPE,
@@ -80,8 +80,8 @@ public final class ShardHost {
                         Watchers.TYPE,
                         OwnedSubscriptions.type(),
                         OwnedResources.TYPE,
-                        SelfPassivation.TYPE));
-        this.activationHost = new Activation.Host(shard, this::onActivationClosed);
+                        SelfPassivation.TYPE),
+                this::onActivationClosed);
         this.epoch = epoch;
         this.startedAtMillis = entities.platform().currentTimeMillis();
         this.ownerActor = ownerActor;
@@ -267,8 +267,12 @@ public final class ShardHost {
         shard.setSiblingWaits(
                 asking == null
                         ? SiblingWaits.NONE
-                        : shard.siblingWaits()
-                                .update(entities.typeContext().typeName(), activations, asking, otherShards));
+                        : SiblingWaitFinder.update(
+                                shard.siblingWaits(),
+                                entities.typeContext().typeName(),
+                                activations,
+                                asking,
+                                otherShards));
         return shard.siblingWaits();
     }
 

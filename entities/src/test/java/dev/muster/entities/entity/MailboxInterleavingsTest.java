@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.muster.build.threads.Interleavings;
 import dev.muster.entities.entity.Mailbox.EnqueueResult;
-import dev.muster.entities.entity.Mailbox.MessageNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -66,8 +65,8 @@ class MailboxInterleavingsTest {
                 throw new IllegalStateException("two threads run it");
             }
             do {
-                for (MessageNode next = mailbox.drain(); next != null; next = next.takeNext()) {
-                    handled.add(next.message());
+                for (QueuedInput next = mailbox.drain(); next != null; next = next.takeNext()) {
+                    handled.add(EntityInput.of(next).message());
                 }
                 runners.decrementAndGet();
             } while (!leaves() && runners.incrementAndGet() > 0);

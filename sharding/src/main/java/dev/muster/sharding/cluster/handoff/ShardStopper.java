@@ -1,6 +1,7 @@
 package dev.muster.sharding.cluster.handoff;
 
 import dev.muster.entities.entity.Activation;
+import dev.muster.entities.entity.SiblingWaitFinder;
 import dev.muster.entities.entity.SiblingWaits;
 import dev.muster.entities.foundation.request.EntityName;
 import dev.muster.entities.foundation.request.RequestDelivery;
@@ -129,7 +130,8 @@ public final class ShardStopper {
         long nowNanos = clock.getAsLong();
         if (stop.phase() == ShardStop.Phase.HANDING_BACK
                 && host.activations().stream()
-                        .anyMatch(entity -> siblingWaits.delaysStop(entity, stop.isOverdue(nowNanos)))) {
+                        .anyMatch(entity ->
+                                SiblingWaitFinder.delaysStop(siblingWaits, entity, stop.isOverdue(nowNanos)))) {
             stop.onDelayedByOwnWork(nowNanos);
         }
         boolean isServing = stop.servesSiblings() && host.isMoving();
