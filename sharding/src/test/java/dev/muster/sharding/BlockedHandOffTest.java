@@ -11,7 +11,6 @@ import dev.muster.sharding.Programmable.Run;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -33,15 +32,16 @@ class BlockedHandOffTest {
     private final Semaphore moveAllowed = new Semaphore(0);
 
     @Test
-    void a_tell_stays_behind_an_erasure_whose_attempt_ends_during_the_hand_off(@TempDir Path snapshots) {
+    void a_tell_stays_behind_a_keyed_ask_whose_attempt_ends_during_the_hand_off(@TempDir Path snapshots) {
         try (ProgrammableNode owner = withOneShard(TestNode.start(snapshots, NO_REBALANCING))) {
             patiently().ignoreExceptions().until(() -> owner.notes("closing").isEmpty());
             try (ProgrammableNode caller = withOneShard(TestNode.create(snapshots, NO_REBALANCING))) {
                 join(caller, owner);
                 Run deposit = run(bank -> isBankOpen.get() ? bank.done() : bank.replyLater(new Waiting<>()));
-                owner.run("closing", self -> self.send("bank", List.of(deposit)).thenDone());
-                CompletionStage<Void> erased = startBlockedErasure(caller);
-                caller.entity("closing").tell(new Note("new"));
+                owner.fillOutbox("closing", deposit);
+                CompletionStage<Void> blocked = caller.entity("closing").once("key").ask(run(self -> self.note("old").thenDone()), PATIENCE);
+caller.entity("closing").tell(new Note("new"));
+patiently().until(() -> ShardingStats.of(owner.kit().system()).tellsAwaitingOutbox.sum() > 0);
                 holdUpHandOff(owner);
 
                 CompletionStage<?> left =
@@ -52,22 +52,12 @@ class BlockedHandOffTest {
                 moveAllowed.release();
 
                 assertThat(left).succeedsWithin(PATIENCE);
-                assertThat(erased).succeedsWithin(PATIENCE);
-                assertThat(caller.notes("closing")).containsExactly("new");
+                assertThat(blocked).succeedsWithin(PATIENCE);
+                assertThat(caller.notes("closing")).containsExactly("old", "new");
             }
         }
     }
 
-    private static CompletionStage<Void> startBlockedErasure(ProgrammableNode caller) {
-        CompletableFuture<Boolean> hasArrived = new CompletableFuture<>();
-        Run erase = run(self -> {
-            hasArrived.complete(true);
-            return self.erase();
-        });
-        CompletionStage<Void> erased = caller.entity("closing").once("erase").ask(erase, PATIENCE);
-        assertThat(hasArrived).succeedsWithin(PATIENCE);
-        return erased;
-    }
 
     private void holdUpHandOff(ProgrammableNode owner) {
         owner.entity("slow").tell(run(self -> {

@@ -5,15 +5,12 @@ import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.muster.entities.delivery.Outbox;
 import dev.muster.entities.foundation.memory.MemoryBudget;
 import dev.muster.entities.foundation.memory.MemoryUse;
 import dev.muster.sharding.Programmable.Note;
 import dev.muster.sharding.Programmable.Notes;
-import dev.muster.sharding.Programmable.Run;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -45,16 +42,8 @@ class BlockedTellsTest {
                                 "2s")),
                 TestNode.PATIENT);
         budget = MemoryBudget.of(node.kit().system());
-        Run unanswerable = run(silent -> silent.replyLater(new Waiting<>()));
-        node.run(
-                "full",
-                self -> self.send("silent", Collections.nCopies(Outbox.MAX_MESSAGES, unanswerable))
-                        .thenDone());
-        node.run(
-                "full",
-                self -> self.note("stored")
-                        .thenSend(self.other("silent"), unanswerable)
-                        .thenDone());
+        node.entity("full").await(new Note("stored"));
+        node.fillOutbox("full", run(bank -> bank.replyLater(new Waiting<>())));
         node.entity("full").tell(run(self -> self.done()));
         patiently().until(() -> budget.usedBytes(MemoryUse.WAITING_TELLS) > 0);
         patiently().until(() -> !tryTell() && budget.usedBytes(MemoryUse.WAITING_TELLS) > BUDGET_BYTES / 5);

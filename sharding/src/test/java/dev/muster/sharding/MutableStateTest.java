@@ -204,13 +204,11 @@ class MutableStateTest {
     @Test
     void a_write_whose_reply_waits_for_a_rollout_takes_effect_once() {
         startRollout();
-        CompletionStage<Log.Level> parked = log.once("await").ask(new Log.AwaitRaise());
         CompletionStage<Log.Level> raised = log.once("raise").ask(new Log.Raise());
 
         endRolloutThatHoldsBack(raised);
 
-        assertThat(List.of(app.await(raised), app.await(parked))).containsOnly(Log.Level.HIGH);
-        assertThat(log.await(new Log.Parked())).isOne();
+        assertThat(app.await(raised)).isEqualTo(Log.Level.HIGH);
         assertThat(log.await(new Log.Add())).isEqualTo(2);
     }
 

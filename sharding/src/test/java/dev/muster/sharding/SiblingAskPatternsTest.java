@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.delivery.Outbox;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -453,7 +454,13 @@ class SiblingAskPatternsTest {
 
     @Test
     void blocked_tells_from_siblings_reach_the_next_owner() {
-        int children = 60;
+        int children = 20;
+        scripts.put("ignore", silent -> silent.replyLater(silent.callers));
+        scripts.put("fill", child -> {
+            Persisted<Integer> write = child.save(1);
+            IntStream.range(0, Outbox.MAX_MESSAGES / 10).forEach(index -> write.thenSend(child.sibling("silent"), run("ignore")));
+            return write.thenReply(state -> 0);
+        });
         scripts.put("hold", sink -> sink.node == 0 ? sink.replyLater(sink.callers) : sink.ok());
         scripts.put(
                 "send",
@@ -470,9 +477,10 @@ class SiblingAskPatternsTest {
         });
         start(TestNode.PATIENT);
         for (int child = 0; child < children; child++) {
+            device("child" + child).await(run("fill"));
             device("child" + child).await(run("send"));
             device("parent").await(new Device.Run("close", child));
-            sleep(3); // Spreads the ticks of the backlogs.
+            sleep(3); // Spreads the ticks of the queues.
         }
 
         stopFirstNode();

@@ -6,9 +6,7 @@ import static dev.muster.sharding.ProgrammableNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.muster.sharding.Programmable.Erase;
 import dev.muster.sharding.Programmable.Note;
-import dev.muster.sharding.Programmable.Notes;
 import dev.muster.sharding.Programmable.Run;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,10 +22,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests from another node wait in an entity's backlog as local ones do. */
+/** Requests from another node wait in an entity's queue as local ones do. */
 @Tag("real-time")
 @Tag("extended")
-class RemoteBacklogTest {
+class RemoteQueueTest {
     /** Much shorter than the timeouts that the tests give to their asks. */
     private static final EntitySettings SETTINGS = EntitySettings.defaults().withAskTimeout(Duration.ofMillis(200));
 
@@ -38,7 +36,7 @@ class RemoteBacklogTest {
     static void start(@TempDir Path snapshots) {
         Map<String, String> noRebalancing = Map.of("pekko.cluster.sharding.rebalance-interval", "1h");
         owner = ProgrammableNode.on(TestNode.start(snapshots, noRebalancing), SETTINGS);
-        for (String id : List.of("closing", "stuck", "bank")) {
+        for (String id : List.of("closing", "stuck", "bank", "silent")) {
             patiently().ignoreExceptions().until(() -> owner.notes(id).isEmpty());
         }
         caller = ProgrammableNode.on(TestNode.create(snapshots, noRebalancing), SETTINGS);
@@ -59,27 +57,24 @@ class RemoteBacklogTest {
         AtomicInteger deliveries = new AtomicInteger();
         Run fifthTimeLucky = run(bank -> deliveries.incrementAndGet() < 5 ? null : bank.done());
         EntityRef<Programmable> entity = caller.entity("closing");
-        Run pay = run(self ->
-                self.note("old").thenSend(self.other("bank"), fifthTimeLucky).thenDone());
-        assertThat(entity.ask(pay, PATIENCE)).succeedsWithin(PATIENCE);
+        owner.fillOutbox("closing", fifthTimeLucky);
 
-        CompletionStage<Void> erased = entity.ask(new Erase(), PATIENCE);
+        CompletionStage<Void> blocked = entity.ask(run(self -> self.note("old").thenDone()), PATIENCE);
         entity.tell(new Note("new"));
-        CompletionStage<List<String>> notes = entity.ask(new Notes(), PATIENCE);
+        
 
-        assertThat(erased).succeedsWithin(PATIENCE);
-        assertThat(notes).succeedsWithin(PATIENCE).isEqualTo(List.of("new"));
+        assertThat(blocked).succeedsWithin(PATIENCE);
+        caller.awaitNotes("closing", "old", "new");
     }
 
     @Test
     void a_queued_request_that_times_out_reports_that_it_had_no_effect() {
         EntityRef<Programmable> entity = caller.entity("stuck");
-        Run pay = run(self -> self.send("bank", List.of(run(bank -> bank.replyLater(new Waiting<>()))))
-                .thenDone());
-        assertThat(entity.ask(pay, PATIENCE)).succeedsWithin(PATIENCE);
+        owner.fillOutbox("stuck", run(bank -> bank.replyLater(new Waiting<>())));
+        Run blocked = run(self -> self.note("blocked").thenDone());
 
         assertThatExceptionOfType(NotOwner.class)
-                .isThrownBy(() -> EntityException.joinAndUnwrap(entity.ask(new Erase(), Duration.ofSeconds(2))))
-                .withMessageContainingAll("its outbox has 1 unanswered messages", "nothing was stored");
+                .isThrownBy(() -> EntityException.joinAndUnwrap(entity.ask(blocked, Duration.ofSeconds(2))))
+                .withMessageContainingAll("its outbox has 10001 unanswered messages", "nothing was stored");
     }
 }
