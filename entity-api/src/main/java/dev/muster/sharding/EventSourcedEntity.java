@@ -84,12 +84,13 @@ public abstract class EventSourcedEntity<E extends EventSourcedEntity<E, S, V>, 
      * on(Close.class, close -> forget().thenDone());
      * }</pre>
      *
-     * <p>The erasure waits until no outbox message from or to the entity is in flight. It cancels the entity's timers
-     * and drops the results of pending pipes. The id can be reused: the next request reaches a new entity in its
-     * initial state. The id itself stays in the store, so it should not contain personal data.
+     * <p>The erasure commits in its turn, like any other write. It cancels the entity's timers and drops the results of
+     * pending pipes. Stored outbox messages and calls are still delivered, but no handler gets their replies. The id can
+     * be reused: the next request reaches a new entity in its initial state, which refuses the earlier idempotency keys
+     * for 24 hours. The id itself stays in the store, so it should not contain personal data.
      *
      * <p>If the erasure fails, the caller gets {@link WriteFailed} and the entity restarts from its stored state.
-     * Erasing is idempotent, so the request can be sent again.
+     * Erasing is idempotent, so the request can be sent again, with a new key if it had one.
      */
     protected final Persisted<S> forget() {
         runtime().markWriteStarted();

@@ -8,7 +8,7 @@ package dev.muster.sharding;
  * <ul>
  *   <li>The entity's shard was moving to another node.
  *   <li>The node had no node lease, because too few members could reach it.
- *   <li>The request was queued too long behind a full outbox or an erasure.
+ *   <li>The request was queued too long behind a full outbox.
  *   <li>The entity stopped before it gave a deferred reply, and no time remained to send the request again.
  *   <li>During a rolling release, the owner did not support the request yet, or could not store its result until all
  *       members can read it. In this case {@link EntityRef#ask(Request)} has already retried until its timeout expired.

@@ -188,9 +188,8 @@ public final class Persisted<S> {
     private Object requireWrite() {
         Object write = events == null ? newState : events;
         if (write == null) {
-            throw new IllegalStateException(
-                    "forget() erases the outbox and all reminders, so it cannot be combined with "
-                            + "thenSend(...) or reminders; store them in an earlier write");
+            throw new IllegalStateException("forget() stores nothing new, so it cannot be combined with "
+                    + "thenSend(...) or reminders; store them in an earlier write");
         }
         return write;
     }

@@ -365,8 +365,7 @@ public abstract class Workflow<W extends Workflow<W, P>, P> extends Entity<W> {
      * Returns a request that erases a finished workflow, after which its id can be reused. The request is rejected if
      * the workflow has not finished. See also {@link #forgetAfter}.
      *
-     * <p>If a {@link #run} with an idempotency key may still be retried, the id and a timestamp stay for an hour, so
-     * that the retry fails with {@link RequestForgotten} instead of running the workflow again.
+     * <p>The idempotency keys of its requests stay refused for 24 hours, so a new run needs a new key.
      */
     public static <W extends Workflow<W, P>, P> Request<W, Void> forget() {
         return new Forget<>();

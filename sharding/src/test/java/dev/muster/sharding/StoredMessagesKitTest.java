@@ -130,7 +130,7 @@ class StoredMessagesKitTest {
                 .withMessageContaining("[every day] must be a cron expression with minute, hour");
         assertThatExceptionOfType(EntityFailed.class)
                 .isThrownBy(() -> EntityKit.of(Hasty::new, "h").ask(new Hasty.Leave()))
-                .withMessageContaining("forget() erases the outbox and all reminders");
+                .withMessageContaining("forget() stores nothing new");
         assertThatExceptionOfType(UnserializableMessage.class)
                 .isThrownBy(() -> EntityKit.of(Hasty::new, "h").ask(new Hasty.Mistake()))
                 .withMessageContaining("Hasty has no request");

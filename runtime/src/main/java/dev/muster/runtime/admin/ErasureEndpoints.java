@@ -100,7 +100,7 @@ final class ErasureEndpoints {
                                 erasure.entityId(),
                                 erasure.since().toString(),
                                 erasure.isForced()
-                                        ? "it was forced, and starts with its next attempt"
+                                        ? "it was forced, and its next check deletes the events"
                                         : erasure.reason())))
                 .toList();
     }

@@ -77,7 +77,7 @@ final class Attempt {
     boolean isDoomed() {
         return failingSite == Site.HANDLER
                 || failingSite == Site.APPLY
-                || (failingSite == Site.REPLY_FUNCTION && outcome == Outcome.WRITE && input.channel.storesReply());
+                || (failingSite == Site.REPLY_FUNCTION && changesState() && input.channel.storesReply());
     }
 
     @Override

@@ -1,7 +1,6 @@
 package dev.muster.runtime.generator;
 
 import dev.muster.runtime.generator.Action.Outcome;
-import dev.muster.runtime.generator.Action.Site;
 import dev.muster.sharding.InjectedFault;
 import dev.muster.sharding.testkit.simulation.FaultInjector;
 import java.time.Duration;
@@ -69,7 +68,7 @@ final class Causes {
             model.countIf(previous.isGrouped(), RarePath.GROUP_MEMBER_RAN_AGAIN);
             return true;
         }
-        if (mayBeBlocked(previous) || (isParked && mayHaveLeftMemory(previous))) {
+        if (isParked && mayHaveLeftMemory(previous)) {
             return true;
         }
         return switch (input.channel) {
@@ -84,16 +83,13 @@ final class Causes {
             case TIMER -> false;
             case ONCE ->
                 hasRestartSince(previous.time)
-                        || ((previous.isDoomed()
-                                        || next.generation > previous.generation
-                                        || (isParked && mayBeEvicted()))
+                        || ((previous.isDoomed() || (isParked && mayBeEvicted()))
                                 && (hasFaultSince(previous.time) || ++input.repeatsByCaller < input.calls));
             case MESSAGE, STEP, CONSUMER, RESPONSE, REMINDER ->
                 previous.isDoomed()
                         || (input.isCompensation && previous.outcome == Outcome.REJECT)
                         || (input.isRepeating && previous.isCommitted)
-                        || hasRestartSince(previous.time)
-                        || (next.generation > previous.generation && hasFaultSince(previous.time));
+                        || hasRestartSince(previous.time);
         };
     }
 
@@ -109,23 +105,12 @@ final class Causes {
                                         .isBefore(previous.time)));
     }
 
-    /** A handler runs again after it has waited for an erasure or for room in the outbox. */
-    private boolean mayBeBlocked(Attempt attempt) {
-        boolean sends = attempt.input.action.followUps().stream()
-                .anyMatch(followUp -> followUp instanceof FollowUp.Send || followUp instanceof FollowUp.StartWorkflow);
-        boolean hasSmallOutbox = model.has(Feature.FULL_OUTBOX) || model.has(Feature.SHORT_REPLY_RETENTION);
-        return !attempt.isCommitted
-                && attempt.failingSite != Site.HANDLER
-                && (attempt.outcome == Outcome.ERASE || (attempt.outcome == Outcome.WRITE && sends && hasSmallOutbox));
-    }
-
-    /** A parked request is sent again if its entity moves or restarts. An erasure has to wait for its pipe. */
-    private boolean mayHaveLeftMemory(Attempt parked) {
+    /** A parked request is sent again if its entity moves, restarts or is erased. */
+    boolean mayHaveLeftMemory(Attempt parked) {
         EntityModel entity = model.entity(parked.input.target);
-        boolean delaysErasure = parked.input.channel.storesReply() && parked.isAwaitingPipe && !parked.isAnswered;
         return hasRestartSince(parked.time)
                 || !entity.lastFailure.isBefore(parked.time)
-                || (entity.generation > parked.generation && !delaysErasure);
+                || entity.generation > parked.generation;
     }
 
     private boolean mayBeEvicted() {

@@ -36,7 +36,8 @@ final class EntityModel {
 
     int generation;
 
-    boolean hasErasedWithThenRun;
+    /** The sequence number at which the store has last erased the journal, or 0. */
+    long erasedAtNr;
 
     @Nullable
     Attempt lastAttempt;

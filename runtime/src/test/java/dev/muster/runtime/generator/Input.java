@@ -4,9 +4,7 @@ import dev.muster.runtime.generator.Action.Outcome;
 import dev.muster.sharding.RequestContext;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** One request, message, response, reminder, timer or pipe result, and what has become of it. */
@@ -40,8 +38,9 @@ final class Input {
 
     final List<Attempt> attempts = new ArrayList<>();
 
-    /** The attempt that took effect or whose reply was seen. Only {@code once} starts over in each generation. */
-    final Map<Integer, Attempt> finalAttemptByGeneration = new HashMap<>();
+    /** The attempt that took effect or whose reply was seen. */
+    @Nullable
+    Attempt finalAttempt;
 
     int commits;
     int troubleStrikes;

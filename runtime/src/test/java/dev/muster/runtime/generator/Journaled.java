@@ -49,7 +49,7 @@ final class Journaled extends EventSourcedEntity<Journaled, Ledger, Mark> {
         interpreter = new Interpreter(model, workflows, new Access());
         on(Run.class, interpreter::onRequest);
         on(Call.class, interpreter::onRequest);
-        on(Read.class, interpreter::onRequest);
+        onQuery(Read.class, interpreter::onRequest);
 
         onReply(Journaled.Call.class, interpreter::onReply);
         onReply(Stateful.Call.class, interpreter::onReply);

@@ -274,8 +274,11 @@ final class Model {
                 entity, new Ledger(state.attempts().subList(0, state.attempts().size() - predecessors.size())));
         requireDeliverable(entity, input);
         require(
-                input.startedBy == null || input.startedBy == instance || input.channel == Channel.PIPE,
-                "A timer must end with its instance",
+                input.startedBy == null
+                        || input.startedBy == instance
+                        || input.channel == Channel.PIPE
+                        || has(Feature.SMALL_CAPACITY),
+                "A timer must end with its instance, unless that is evicted",
                 input);
         require(!input.isDiscarded || input.channel != Channel.REMINDER, "A discarded reminder must not fire", input);
 
@@ -337,9 +340,9 @@ final class Model {
         }
     }
 
-    /** An erasing message can also end with a rejection by Muster, which a sender without handlers does not see. */
-    private static boolean isMessageFinished(Input message) {
-        return message.mayBeFinished() || (message.erases() && !message.attempts.isEmpty());
+    /** A message can also end with the rejection for a lost reply, which a sender without handlers does not see. */
+    private boolean isMessageFinished(Input message) {
+        return message.mayBeFinished() || mayHaveLostReply(message);
     }
 
     /** Applies a write that the store contains. */
@@ -361,7 +364,7 @@ final class Model {
             requireInOrder(entity, input);
         }
         countIf(attempt.outcome == Outcome.WRITE && entity.generation > 0, RarePath.ID_REUSED);
-        countIf(input.commits > 0 && input.channel == Channel.ONCE, RarePath.ONCE_RAN_AGAIN_AFTER_ERASURE);
+
         countIf(input.commits > 0 && input.isRepeating, RarePath.REMINDER_REPEATED);
 
         attempt.isCommitted = true;
@@ -411,13 +414,9 @@ final class Model {
     /** Checks that no other attempt of the input has taken effect or has been answered. */
     private void requireOnlyOutcome(Attempt attempt) {
         Input input = attempt.input;
-        int scope = input.channel == Channel.ONCE ? attempt.generation : 0;
-        Attempt earlier = input.finalAttemptByGeneration.getOrDefault(scope, attempt);
+        Attempt earlier = Objects.requireNonNullElse(input.finalAttempt, attempt);
         require(earlier.equals(attempt), "An input must have only one outcome", attempt, earlier);
-        // An erasure removes the keys of once. Causes decides whether it may be repeated.
-        if (!input.isRepeating && !(attempt.outcome == Outcome.ERASE && input.channel == Channel.ONCE)) {
-            input.finalAttemptByGeneration.put(scope, attempt);
-        }
+        input.finalAttempt = input.isRepeating ? null : attempt;
     }
 
     /** Applies an erasure that the store contains. */
@@ -429,9 +428,9 @@ final class Model {
         }
         onCommit(attempt);
         entity.generation++;
-        entity.hasErasedWithThenRun |= attempt.hasThenRun;
+
         attempts.stream()
-                .filter(parked -> attempt.hasThenRun && parked.instance == attempt.instance && parked.isDeferred)
+                .filter(parked -> parked.instance == attempt.instance && parked.isDeferred)
                 .forEach(parked ->
                         parked.input.mayBeDiscarded |= parked.input.channel == Channel.MESSAGE && !parked.isAnswered);
         entity.marks.clear();
@@ -476,28 +475,24 @@ final class Model {
                     "A rejection must wait for the commit of all that its handler saw",
                     attempt);
             requireOnlyOutcome(attempt);
-        } else if (reason.contains("has erased its receiver")) {
-            require(input.erases() && input.commits == 1, "Only the reply to an erasure may be lost", input);
-        } else if (reason.contains("was erased while a call")) {
-            require(
-                    entity(input.target).hasErasedWithThenRun,
-                    "Only an erasure with thenRun may cut off a message",
-                    input);
-        } else if (reason.contains("a later request has changed it")) {
-            require(mayBeOvertakenErasure(input), "Only a write may overtake an erasure", input);
-            count(RarePath.ERASURE_OVERTAKEN);
+        } else if (reason.contains("deferred reply was lost")) {
+            require(mayHaveLostReply(input), "Only a deferred reply may be lost", input);
         } else if (reason.equals("discarded by an operator")) {
             require(input.mayBeDiscarded, "Only an operator may discard a message", input);
         } else {
-            require(
-                    input.channel == Channel.MESSAGE
-                            && input.erases()
-                            && !entity(input.target).sent.isEmpty(),
-                    "Muster must not reject this",
-                    input,
-                    reason);
-            count(RarePath.ERASURE_DEADLOCK_REJECTED);
+            require(false, "Muster must not reject this", input, reason);
         }
+    }
+
+    /** A request that has started a pipe loses its deferred reply with its instance. */
+    boolean mayHaveLostReply(Input input) {
+        return input.attempts.stream()
+                .anyMatch(attempt -> attempt.isDeferred && attempt.isAwaitingPipe && causes.mayHaveLeftMemory(attempt));
+    }
+
+    /** An erasure leaves only the mark of a key. */
+    boolean wasErasedSinceAttempt(Input input) {
+        return input.attempts.stream().anyMatch(attempt -> attempt.generation < entity(input.target).generation);
     }
 
     /** Records a failure which promises that the request has had no effect and never will. */
@@ -513,7 +508,6 @@ final class Model {
             for (Input reminder : entity.reminders.values()) {
                 require(
                         reminder.mayBeFinished()
-                                || mayBeOvertakenErasure(reminder)
                                 || reminder.lastAttemptOr(reminder.due).isAfter(limit),
                         "A due reminder must keep firing",
                         reminder);
@@ -543,9 +537,7 @@ final class Model {
         List<Input> unfinished = new ArrayList<>();
         for (EntityModel entity : entities.values()) {
             entity.reminders.values().stream()
-                    .filter(reminder -> reminder.isRepeating
-                            ? !reminder.mayBeDiscarded
-                            : !reminder.mayBeFinished() && !mayBeOvertakenErasure(reminder))
+                    .filter(reminder -> reminder.isRepeating ? !reminder.mayBeDiscarded : !reminder.mayBeFinished())
                     .forEach(unfinished::add);
             for (List<Input> queue : entity.sent.values()) {
                 for (Input message : queue) {
@@ -560,13 +552,12 @@ final class Model {
         return unfinished;
     }
 
-    /** An erasure makes a response unnecessary if the response or its message would erase the same entity. */
+    /** No handler gets the response to a message of an erased entity. */
     private boolean isResponseFinished(EntityModel sender, Input message, Input response) {
-        boolean erasesSender = response.erases() || (message.erases() && message.target.equals(sender.address));
         return response.mayBeFinished()
-                || mayBeOvertakenErasure(response)
                 || message.mayBeDiscarded
-                || (erasesSender && Objects.requireNonNull(message.cause).generation < sender.generation);
+                || mayHaveLostReply(message)
+                || Objects.requireNonNull(message.cause).generation < sender.generation;
     }
 
     /** Checks that every ask, tell, timer and pipe has arrived, unless an erasure or an eviction has canceled it. */
@@ -577,12 +568,7 @@ final class Model {
             boolean wasSent = cause == null || cause.isCommitted || !cause.changesState();
             boolean wasErased = (cause == null ? 0 : cause.generation) < entity(input.target).generation;
             boolean mustArrive = switch (input.channel) {
-                case ASK, TELL ->
-                    wasSent
-                            && !input.isShed
-                            && !mayHaveExpired(input)
-                            && !mayBeDroppedAsLate(input)
-                            && !mayBeRefusedErasure(input);
+                case ASK, TELL -> wasSent && !input.isShed && !mayHaveExpired(input) && !mayBeDroppedAsLate(input);
                 case PIPE -> wasSent && !wasErased;
                 case TIMER -> wasSent && !wasErased && !mayEvict;
                 default -> false;
@@ -596,31 +582,6 @@ final class Model {
         }
     }
 
-    /** Stored work is refused if another input has written between two of its attempts to erase the entity. */
-    private boolean mayBeOvertakenErasure(Input input) {
-        if (!input.erases() || input.attempts.isEmpty()) {
-            return false;
-        }
-        Attempt last = input.attempts.get(input.attempts.size() - 1);
-        return attempts.subList(attempts.indexOf(input.attempts.get(0)), attempts.indexOf(last)).stream()
-                .anyMatch(other -> other.isCommitted && other.input.target.equals(input.target));
-    }
-
-    /** A request does not erase its entity if a message has written while it waited. */
-    private boolean mayBeRefusedErasure(Input input) {
-        if (input.attempts.isEmpty()) {
-            return false;
-        }
-        Attempt last = input.attempts.get(input.attempts.size() - 1);
-        int sentAt = input.cause == null ? 0 : attempts.indexOf(input.cause);
-        return last.outcome == Outcome.ERASE
-                && attempts.subList(sentAt, attempts.indexOf(last)).stream()
-                        .anyMatch(other -> other.isCommitted
-                                && other.input.target.equals(input.target)
-                                && EnumSet.of(Channel.MESSAGE, Channel.STEP, Channel.CONSUMER)
-                                        .contains(other.input.channel));
-    }
-
     /** A type counts as overloaded once eight asks have expired in its queues, and then drops the expired ones. */
     private boolean mayBeDroppedAsLate(Input input) {
         return input.hasTimedOutBehindSlowHandler
@@ -630,7 +591,7 @@ final class Model {
                         > 8;
     }
 
-    /** A request that is queued behind an erasure expires if the erasure has to wait for a slow receiver. */
+    /** A request expires if it is queued behind a write that waits for a slow receiver. */
     private boolean mayHaveExpired(Input input) {
         return (!blockedTime.isZero() || attempts.stream().anyMatch(attempt -> attempt.isDeferred))
                 && attempts.stream()

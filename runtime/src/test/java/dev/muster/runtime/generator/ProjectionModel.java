@@ -101,7 +101,7 @@ final class ProjectionModel {
     }
 
     private static long generationStart(EntityModel source) {
-        return source.generation * JournalGenerations.SPAN;
+        return source.erasedAtNr;
     }
 
     private NavigableSet<Long> rowsOf(String id) {

@@ -48,7 +48,7 @@ final class Stateful extends DurableEntity<Stateful, Ledger> {
         interpreter = new Interpreter(model, workflows, new Access());
         on(Run.class, interpreter::onRequest);
         on(Call.class, interpreter::onRequest);
-        on(Read.class, interpreter::onRequest);
+        onQuery(Read.class, interpreter::onRequest);
 
         onReply(Journaled.Call.class, interpreter::onReply);
         onReply(Stateful.Call.class, interpreter::onReply);

@@ -1,12 +1,15 @@
 package dev.muster.runtime.generator;
 
 import dev.muster.entities.delivery.DeliveryEntry;
+import dev.muster.entities.delivery.DeliveryRecord;
+import dev.muster.entities.storage.ErasureEntries;
 import dev.muster.entities.storage.StoredDeliveryState;
 import dev.muster.entities.storage.StoredEvent;
 import dev.muster.entities.storage.StoredState;
 import dev.muster.entities.storage.TypeStorage;
 import dev.muster.entityapi.protocol.TypeProtocol;
 import dev.muster.membership.store.InMemoryStore;
+import dev.muster.runtime.generator.Action.Outcome;
 import dev.muster.runtime.generator.Interpreter.Ledger;
 import dev.muster.runtime.generator.Interpreter.Mark;
 import dev.muster.sharding.testkit.simulation.StoredData;
@@ -18,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Reads what each step has committed from the simulated store, and reports it to the models. */
 final class StoreWatcher {
@@ -32,6 +36,13 @@ final class StoreWatcher {
     private static final class Cursor {
         final StoredData data;
         long position;
+
+        /** The tombstone that was last seen in the entity's record or in its own journal. */
+        @Nullable
+        DeliveryRecord tombstone;
+
+        /** Whether the journal has an erasure whose events are still there. */
+        boolean hasErasedEvents;
 
         Cursor(StoredData data) {
             this.data = data;
@@ -63,9 +74,9 @@ final class StoreWatcher {
                 continue;
             }
             if (watched.entity().address.isEventSourced()) {
-                readJournal(watched.entity(), watched.cursor().data, previous);
+                readJournal(watched.entity(), watched.cursor(), previous);
             } else {
-                readState(watched.entity(), watched.cursor().data);
+                readState(watched.entity(), watched.cursor());
             }
         }
         for (String id : workflows.ids()) {
@@ -76,22 +87,40 @@ final class StoreWatcher {
         }
     }
 
-    private void readJournal(EntityModel entity, StoredData data, long previous) {
+    private void readJournal(EntityModel entity, Cursor cursor, long previous) {
+        StoredData data = cursor.data;
         if (data.highestSequenceNr() / GENERATION_SPACING > previous / GENERATION_SPACING) {
-            model.onErased(entity);
+            if (!cursor.hasErasedEvents) {
+                model.onErased(entity);
+            }
+            entity.erasedAtNr = data.highestSequenceNr();
+            cursor.hasErasedEvents = false;
+            cursor.tombstone = null;
             return;
         }
+        if (data.journal().lastEntry().getValue().payload() instanceof StoredDeliveryState last
+                && ErasureEntries.isErasure(last)) {
+            cursor.hasErasedEvents = true;
+            readTombstone(entity, cursor, last.part());
+            return;
+        }
+        cursor.tombstone = null;
         // The marks of each committed attempt. The attempts of a group take effect in the order in which they ran.
         Map<Integer, List<Integer>> committed = new TreeMap<>();
         for (InMemoryStore.Row entry : data.journal().tailMap(previous, false).values()) {
-            if (entry.payload() instanceof StoredEvent stored) {
+            for (StoredEvent stored : ErasureEntries.eventsIn(entry.payload())) {
                 Mark mark = (Mark)
                         protocolOf(Journaled.class).decodeEvent(stored.event()).valueEvenIfPartial();
-                committed
-                        .computeIfAbsent(mark.attempt(), any -> new ArrayList<>())
-                        .add(mark.attempt());
-                entity.events.put(entry.sequenceNr(), mark.attempt());
-            } else if (entry.payload() instanceof StoredDeliveryState stored) {
+                if (!entity.marks.contains(mark.attempt())) { // A withheld event is appended a second time.
+                    committed
+                            .computeIfAbsent(mark.attempt(), any -> new ArrayList<>())
+                            .add(mark.attempt());
+                }
+                if (entry.payload() instanceof StoredEvent) {
+                    entity.events.put(entry.sequenceNr(), mark.attempt());
+                }
+            }
+            if (entry.payload() instanceof StoredDeliveryState stored) {
                 for (DeliveryEntry part : stored.part().entries()) {
                     readDeliveryEntry(part, cause -> committed.putIfAbsent(cause.number, new ArrayList<>()));
                 }
@@ -110,9 +139,8 @@ final class StoreWatcher {
     /** Recognizes a write without events by the inputs that it stores. */
     private void readDeliveryEntry(DeliveryEntry entry, Consumer<Attempt> onCommit) {
         Object request = null;
-        // A reminder without a request holds a response whose handler has to wait.
-        if (entry instanceof DeliveryEntry.Reminder reminder
-                && !reminder.request().name().isEmpty()) {
+
+        if (entry instanceof DeliveryEntry.Reminder reminder) {
             request = protocolOf(Journaled.class).decodeRequest(reminder.request());
         } else if (entry instanceof DeliveryEntry.OutgoingMessage message) {
             for (Class<?> type : List.of(Journaled.class, Stateful.class)) {
@@ -131,11 +159,45 @@ final class StoreWatcher {
         }
     }
 
-    private void readState(EntityModel entity, StoredData data) {
-        if (!(data.state().orElse(null) instanceof StoredState stored)) {
+    /** Tells an erasure from the upkeep of an earlier tombstone, which only removes entries. */
+    private void readTombstone(EntityModel entity, Cursor cursor, @Nullable DeliveryRecord tombstone) {
+        DeliveryRecord earlier = cursor.tombstone;
+        cursor.tombstone = tombstone;
+        List<DeliveryEntry> entries = tombstone == null ? List.of() : tombstone.entries();
+        Attempt last = entity.lastAttempt;
+        boolean mayErase = last != null
+                && last.outcome == Outcome.ERASE
+                && !last.isCommitted
+                && !last.isDoomed()
+                && !entity.lastActivation.isAfter(last.time);
+        if (earlier == null
+                || (mayErase
+                        && (!addsToTombstone(last.input)
+                                || entries.stream().anyMatch(entry -> isNewRecord(entry, earlier))))) {
             model.onErased(entity);
+            model.countIf(
+                    entries.stream().anyMatch(DeliveryEntry.OutgoingMessage.class::isInstance),
+                    RarePath.ERASURE_LEFT_MESSAGES);
+        } else {
+            model.countIf(tombstone == null, RarePath.TOMBSTONE_REMOVED);
+        }
+    }
+
+    private static boolean addsToTombstone(Input input) {
+        return input.channel.storesReply() && (input.cause == null || !input.cause.input.target.equals(input.target));
+    }
+
+    private static boolean isNewRecord(DeliveryEntry entry, DeliveryRecord earlier) {
+        return (entry instanceof DeliveryEntry.HandledMessage || entry instanceof DeliveryEntry.RepliesArchived)
+                && !earlier.entries().contains(entry);
+    }
+
+    private void readState(EntityModel entity, Cursor cursor) {
+        if (!(cursor.data.state().orElse(null) instanceof StoredState stored)) {
+            readTombstone(entity, cursor, cursor.data.tombstone().orElse(null));
             return;
         }
+        cursor.tombstone = null;
         List<Integer> marks =
                 ((Ledger) protocolOf(Stateful.class).decodeState(stored.state()).valueEvenIfPartial()).attempts();
         while (marks.size() > entity.marks.size()) {
@@ -163,7 +225,7 @@ final class StoreWatcher {
     /** Checks that no snapshot from before an erasure is left. */
     void requireNoErasedSnapshot(EntityModel entity) {
         Address address = entity.address;
-        long end = entity.generation * GENERATION_SPACING;
+        long end = entity.erasedAtNr;
         String typeName = protocolOf(address.type()).name();
         for (String slot : List.of(typeName, typeName + "#2")) {
             StoredData data = model.cluster().store().dataOf(TypeStorage.persistenceIdOf(slot, address.id()));

@@ -286,17 +286,18 @@ final class Workload {
         if (failure instanceof RequestRejected) {
             model.onRejection(input, message);
         } else if (failure instanceof NotOwner || failure instanceof Overloaded) {
-            if (message.contains("its outbox has") || message.contains("its inbox has")) {
-                model.count(input.erases() ? RarePath.ASK_BLOCKED_BY_ERASURE : RarePath.ASK_BLOCKED_BY_FULL_OUTBOX);
-            }
+            model.countIf(message.contains("its outbox has"), RarePath.ASK_BLOCKED_BY_FULL_OUTBOX);
             if (input.channel == Channel.ASK) {
                 onRefusal(input, failure);
             }
+        } else if (failure instanceof RequestForgotten && model.wasErasedSinceAttempt(input)) {
+            model.count(RarePath.ONCE_REFUSED_AFTER_ERASURE);
         } else if (failure instanceof RequestForgotten) {
             model.count(RarePath.REQUEST_FORGOTTEN);
             model.require(
-                    (random.has(Feature.SHORT_REPLY_RETENTION) || random.has(Feature.FULL_OUTBOX))
-                            && isOlderThanShortRetention(input),
+                    model.mayHaveLostReply(input)
+                            || ((random.has(Feature.SHORT_REPLY_RETENTION) || random.has(Feature.FULL_OUTBOX))
+                                    && isOlderThanShortRetention(input)),
                     "A recent key must not be forgotten",
                     input);
         } else if (failure instanceof AskTimeout) {

@@ -3,6 +3,8 @@ package dev.muster.runtime.store;
 import static dev.muster.runtime.store.Secrets.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.muster.entities.storage.ErasureEntries;
+import dev.muster.persistence.reading.StoreReader;
 import dev.muster.persistence.store.DatabaseStore;
 import dev.muster.runtime.Node;
 import dev.muster.runtime.store.Secrets.Kind;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -56,11 +59,17 @@ abstract class InterruptedErasureContract {
             }
         }
 
-        assertAllOrNothingAfterRestart(secrets);
+        List<Attempt> erased = assertAllOrNothingAfterRestart(secrets);
+
+        assertThat(kindsOf(attempts.stream()
+                        .filter(attempt -> !erased.contains(attempt))
+                        .toList()))
+                .as("interrupted before the commit")
+                .isEqualTo(kindsOf(attempts));
     }
 
     @Test
-    void an_erasure_that_is_interrupted_between_any_two_statements_is_all_or_nothing() throws Exception {
+    void a_deletion_that_is_interrupted_between_any_two_statements_is_finished() throws Exception {
         Secrets secrets = new Secrets(eventsPerLargeWrite());
         try (Node node = StoreInterrupter.install(node(secrets)).start()) {
             completeSweep(node);
@@ -109,6 +118,7 @@ abstract class InterruptedErasureContract {
     private List<Attempt> assertAllOrNothingAfterRestart(Secrets secrets) throws Exception {
         secrets.activatedLogbooks().clear();
         try (Node node = node(secrets).start()) {
+            patiently().until(() -> attempts.stream().noneMatch(attempt -> hasErasedEvents(node, attempt)));
             Set<String> listed = Stream.of(Kind.values())
                     .flatMap(kind -> node.ids(kind.type()).stream())
                     .collect(Collectors.toSet());
@@ -128,7 +138,7 @@ abstract class InterruptedErasureContract {
                             List::isEmpty);
 
             assertThat(whole).noneMatch(Attempt::isAcknowledged);
-            assertThat(kindsOf(whole)).as("interrupted before the commit").isEqualTo(kindsOf(attempts));
+
             assertThat(kindsOf(erased.stream()
                             .filter(attempt -> !attempt.isAcknowledged())
                             .toList()))
@@ -142,6 +152,18 @@ abstract class InterruptedErasureContract {
                     .noneMatch(attempt -> secrets.activatedLogbooks().contains(attempt.id()));
             return erased;
         }
+    }
+
+    /** Returns whether an erasure has committed, and still needs its wake-up to delete the events. */
+    private static boolean hasErasedEvents(Node node, Attempt attempt) {
+        AtomicBoolean isFound = new AtomicBoolean();
+        try (StoreReader reader = NodeStore.open(node.system()).openReader()) {
+            reader.replayToEnd(
+                    attempt.kind().type().getSimpleName() + "|" + attempt.id(),
+                    1,
+                    entry -> isFound.compareAndSet(false, ErasureEntries.isErasure(entry.payload())));
+        }
+        return isFound.get();
     }
 
     private Node.Builder node(Secrets secrets) {

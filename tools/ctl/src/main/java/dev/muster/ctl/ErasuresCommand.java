@@ -55,7 +55,7 @@ final class ErasuresCommand extends Subcommand {
                     result,
                     () -> ctl.terminal()
                             .printLine("forced " + result.path("forced").asInt()
-                                    + " of the waiting erasures; each starts with its next attempt"));
+                                    + " of the waiting erasures; their next checks delete the events"));
         }
     }
 }

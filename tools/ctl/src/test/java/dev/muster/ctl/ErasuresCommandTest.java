@@ -74,7 +74,7 @@ class ErasuresCommandTest {
     }
 
     @Test
-    void an_erasure_that_waits_after_a_rollback_is_listed_and_can_be_forced() {
+    void an_erasure_whose_events_stay_after_a_rollback_is_listed_and_can_be_forced() {
         startOld().close();
         try (Node node = startNew()) {
             node.consumer("till").pause().toCompletableFuture().join();
@@ -93,13 +93,17 @@ class ErasuresCommandTest {
                             .containsPattern("Tab +forced +20.*till.*stalled by a release")
                             .contains("later"));
 
+            assertThat(node.entity(Old.Tab.class, "forced").await(new Old.Tab.Count()))
+                    .isZero();
+
             assertThat(run(node, "erasures", "force", "Tab").code()).isEqualTo(2);
             assertThat(run(node, "erasures", "force", "Tab", "other").code()).isEqualTo(1);
             assertThat(run(node, "erasures", "force", "Tab", "forced").code()).isZero();
 
             await().atMost(Shop.PATIENCE)
-                    .until(() -> node.entity(Old.Tab.class, "forced").await(new Old.Tab.Count()) == 0);
-            assertThat(run(node, "erasures").out()).contains("later").doesNotContain("forced");
+                    .untilAsserted(() -> assertThat(run(node, "erasures").out())
+                            .contains("later")
+                            .doesNotContain("forced"));
             assertThat(run(node, "erasures", "force", "Tab", "--all").code()).isZero();
             await().atMost(Shop.PATIENCE).until(() -> run(node, "erasures").code() == 0);
         }
@@ -108,7 +112,8 @@ class ErasuresCommandTest {
                     .ask(new New.Tab.Erase(), Shop.PATIENCE)
                     .toCompletableFuture()
                     .join();
-            assertThat(handled).containsExactly("kept");
+            await().atMost(Shop.PATIENCE)
+                    .untilAsserted(() -> assertThat(handled).containsExactly("kept"));
         }
     }
 

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -339,30 +338,30 @@ class MessagesCommandTest {
     }
 
     @Test
-    void a_discard_lets_a_waiting_erasure_proceed() {
+    void the_message_of_an_erased_entity_can_be_discarded_without_a_handler() {
         send("closing", POISON);
         String key = keyOf("closing");
-        CompletableFuture<Void> closed =
-                first.entity(Sender.class, "closing").ask(new Sender.Close()).toCompletableFuture();
+        first.entity(Sender.class, "closing").await(new Sender.Close());
+        eventually(() -> rowsOf("closing"), rows -> !rows.isEmpty());
 
         assertThat(repair("discard", "Sender", "closing", key).code()).isZero();
 
-        assertThat(closed).succeedsWithin(Shop.PATIENCE);
-        assertThat(noted("closing")).isEmpty();
+        assertThat(ctl("entity", "Sender", "closing").err()).contains("nothing is stored");
+        assertThat(rowsOf("closing")).isEmpty();
     }
 
     @Test
-    void a_rejection_handler_that_erases_the_entity_waits_for_its_other_messages() {
+    void a_rejection_handler_that_erases_the_entity_leaves_its_other_messages() {
         send("erasing", POISON, POISON);
 
         assertThat(repair("discard", "Sender", "erasing", keyOf("erasing")).code())
                 .isZero();
-        assertThat(ctl("entity", "Sender", "erasing").err()).doesNotContain("nothing is stored");
+        assertThat(ctl("entity", "Sender", "erasing").err()).contains("nothing is stored");
         assertThat(repair("discard", "Sender", "erasing", keyOf("erasing", "message"))
                         .code())
                 .isZero();
 
-        eventually(() -> ctl("entity", "Sender", "erasing").err(), error -> error.contains("nothing is stored"));
+        assertThat(ctl("entity", "Sender", "erasing").err()).contains("nothing is stored");
         assertThat(rowsOf("erasing")).isEmpty();
     }
 

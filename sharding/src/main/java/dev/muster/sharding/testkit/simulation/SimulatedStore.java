@@ -168,13 +168,13 @@ public final class SimulatedStore {
     CompletableFuture<?> commitState(String persistenceId, StateFence held, long revision, @Nullable Object value) {
         StoredData data = dataOf(persistenceId);
         Object before = data.stateRecord().orElse(null);
+        boolean hadTombstone = data.tombstone().isPresent();
         return data.writeState(held, revision, value).thenRun(() -> {
             boolean isErased = value == null || value instanceof StoredTombstone;
             reportChange(persistenceId, revision, isErased);
             if (isErased) {
-                String note = !(before instanceof StoredTombstone)
-                        ? "is erased"
-                        : value == null ? "removes its tombstone" : "updates its tombstone";
+                String note =
+                        !hadTombstone ? "is erased" : value == null ? "removes its tombstone" : "updates its tombstone";
                 cluster.trace().addNote(participantOf(persistenceId), () -> note);
             } else if (!(before instanceof StoredState old
                     && value instanceof StoredState next
