@@ -74,6 +74,8 @@ final class Commit {
 
     private @Nullable Erasure erasure;
 
+    private boolean hasSentWrite;
+
     private enum State {
         OPEN,
         FULL,
@@ -273,12 +275,23 @@ final class Commit {
     }
 
     private void startWrite() {
-        Runnable write = writes.get(0).startAction();
         if (wakeupMillis == WakeupSchedule.NEVER) {
-            write.run();
+            sendWrite();
         } else {
-            instance.wakeup().startWrite(wakeupMillis, write);
+            instance.wakeup().startWrite(wakeupMillis, this::sendWrite);
         }
+    }
+
+    private void sendWrite() {
+        hasSentWrite = true;
+        writes.get(0).startAction().run();
+    }
+
+    /** Returns whether the write is being given up although it has only waited for its wake-up or for the lease. */
+    private boolean isUnsent() {
+        return kept != null
+                && !(erasure == null ? hasSentWrite : erasure.hasSentWrite())
+                && !mailbox.shard().isStopped();
     }
 
     /** Returns whether a write that has failed is tried again by this instance; see {@link KeptWrite}. */
@@ -348,7 +361,7 @@ final class Commit {
     /**
      * Returns the turns of a group that cannot have had any effect to the head of the queue, in their order. An ask
      * ahead of a failed write is refused instead, because that write may be stored, and a hand-off would let the ask run
-     * after it.
+     * after it. A tell whose write was never sent returns too, so that it moves with its shard and is not lost.
      *
      * @param mayBeStored whether the write has reached the store
      * @return the other turns, which have to fail
@@ -365,7 +378,10 @@ final class Commit {
         boolean mayBeOvertaken = false;
         for (int index = members.size() - 1; index >= 0; index--) {
             Member member = members.get(index);
-            boolean hasFailed = member.result() == null || (mayBeStored && member.isWrite());
+            boolean returnsAsTell = isUnsent()
+                    && member.turn() instanceof RequestTurn request
+                    && request.delivery().isTell();
+            boolean hasFailed = !returnsAsTell && (member.result() == null || (mayBeStored && member.isWrite()));
             if (hasFailed) {
                 failed.add(0, member.turn());
             } else if ((mayBeOvertaken && !member.isWrite()) || !tryPutBack(member.turn())) {

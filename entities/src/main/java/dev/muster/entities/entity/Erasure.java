@@ -20,6 +20,7 @@ final class Erasure {
     private final EntityMailbox mailbox;
     private final DeliveryRecord tombstone;
     private boolean keepsEvents;
+    private boolean hasSentWrite;
 
     /** The tracker must hold the changes of the turn as pending. */
     Erasure(Turn turn) {
@@ -88,7 +89,12 @@ final class Erasure {
     }
 
     void write() {
+        hasSentWrite = true;
         instance.storage().erase(tombstone, keepsEvents);
+    }
+
+    boolean hasSentWrite() {
+        return hasSentWrite;
     }
 
     /** Leaves the shard only what it needs for the tombstone, after the erasure has committed. */
