@@ -696,11 +696,11 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
         if (obstacle == RequestObstacle.NO_LEASE) {
             return tryHoldForLease(delivery);
         }
-        if (!letsWait(obstacle, delivery)) {
+        if (obstacle == RequestObstacle.ROLLOUT || !letsWait(obstacle, delivery)) {
             return false;
         }
         new RequestInput(delivery).awaitRestart(this);
-        getOrCreateQueue().setStoppedBy(obstacle == RequestObstacle.ROLLOUT ? obstacle : RequestObstacle.STORE_FAILED);
+        getOrCreateQueue().setStoppedBy(RequestObstacle.STORE_FAILED);
         return true;
     }
 
@@ -842,6 +842,9 @@ public final class Activation extends EntityMailbox implements HeldEffects.Sourc
     private void failStart(Throwable cause, RequestObstacle obstacle, boolean isFromUserCode) {
         if (isFromUserCode) {
             ApplicationFailures.report(label(), cause);
+        }
+        if (obstacle != RequestObstacle.ROLLOUT) {
+            entities().restartTracker().setUnreadReason(entityId(), null);
         }
         shard().unreadableEntities().onStartFailed(entityId(), findUnreadableData(cause));
         entities().typeContext().environment().onEntityFailed(cause, ReplyTo.IGNORE);

@@ -10,8 +10,8 @@ import dev.muster.entities.foundation.request.SettlementQueryKey;
 import dev.muster.entities.foundation.request.WatchKey;
 import dev.muster.entities.keyed.KeyedRequestId;
 import dev.muster.entities.lifecycle.Input;
+import dev.muster.entities.queue.Blocker;
 import dev.muster.entityapi.protocol.RolloutGuard;
-import dev.muster.entityapi.protocol.UnreadValues;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -148,14 +148,17 @@ final class RequestInput extends EntityInput {
             }
             case LEASE_LOST -> mailbox.holdOrRefuse(delivery);
             case START_FAILED -> {
-                if (!UnreadValues.isRefusal(Objects.requireNonNull(cause)) || !tryRefuseAsUnread(mailbox)) {
-                    rejector.rejectStartFailed(delivery, cause);
+                if (!tryRefuseAsUnread(mailbox)) {
+                    rejector.rejectStartFailed(delivery, Objects.requireNonNull(cause));
                 }
             }
         }
     }
 
-    /** Returns false unless the entity's data needs a newer release. A tell then waits for that release. */
+    /**
+     * Returns false unless the entity's data needs a newer release. A tell then waits for that release. So does a plain
+     * ask if the shard can move there, because its retries would not keep their order.
+     */
     private boolean tryRefuseAsUnread(EntityMailbox mailbox) {
         LocalEntities entities = mailbox.entities();
         String reason = entities.restartTracker().unreadReason(mailbox.entityId());
@@ -164,9 +167,10 @@ final class RequestInput extends EntityInput {
         }
         RolloutGuard rollout = entities.typeContext().rollout();
         rollout.unreadValues().reportStopped(mailbox.entityId());
-        if (mailbox.letsWait(RequestObstacle.ROLLOUT, delivery)) {
-            awaitRestart(mailbox);
-            mailbox.getOrCreateQueue().setStoppedBy(RequestObstacle.ROLLOUT);
+        if (delivery.key() == null
+                && (delivery.isTell() || rollout.hasOtherMembers())
+                && mailbox.letsWait(RequestObstacle.ROLLOUT, delivery)) {
+            mailbox.block(delivery, new Blocker(RequestObstacle.ROLLOUT, reason, () -> true)); // A start ends the wait.
         } else {
             entities.rejector().rejectUnread(delivery, reason, rollout.hasOtherMembers());
         }

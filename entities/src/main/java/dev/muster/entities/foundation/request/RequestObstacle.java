@@ -48,8 +48,8 @@ public enum RequestObstacle {
     /** The store has failed a start or a write, and the request has had no effect. */
     STORE_FAILED(Fate.WAITS, Fate.REFUSED),
 
-    /** Only a newer release can read the entity's data. */
-    ROLLOUT(Fate.WAITS, Fate.REFUSED),
+    /** Only a newer release can read the entity's data. The inputs that their sources repeat in order are refused. */
+    ROLLOUT(Fate.WAITS, Fate.REFUSED, Fate.WAITS, Fate.WAITS, Fate.WAITS, Fate.REFUSED),
     /** Only another release could handle the request, and no rollout is in progress. */
     RELEASE_WITHDRAWN(Fate.REFUSED, Fate.REFUSED),
     RESTART_BACKOFF(Fate.WAITS, Fate.REFUSED),
